@@ -607,6 +607,9 @@ components:
     values:
       description: With 200, that the peer has no neighbor with all values. With 503, that it lacks values. Absent if they are complete
       schema: {type: string, enum: [alone, incomplete]}
+    turn:
+      description: With 503, that nothing was published, but the peer is making progress with other clients. Repeat the request
+      schema: {type: string, enum: [lost]}
   requestBodies:
     payload:
       description: Any bytes, at most 64 KiB together with the topic and headers
@@ -623,6 +626,8 @@ components:
           schema: {$ref: "#/components/schemas/Published"}
     partial:
       description: Only the first lines are published, as many as count says. Without a count, none is
+      headers:
+        Hearsay-Turn: {$ref: "#/components/headers/turn"}
       content:
         application/json:
           schema:
@@ -631,6 +636,8 @@ components:
               - $ref: "#/components/schemas/Error"
     stopped:
       description: Only the lines before line are published. Without a line, none is
+      headers:
+        Hearsay-Turn: {$ref: "#/components/headers/turn"}
       content:
         application/json:
           schema:
@@ -690,6 +697,7 @@ components:
     unavailable:
       description: The peer is starting, stopping or overloaded, or lacks values that were asked for
       headers:
+        Hearsay-Turn: {$ref: "#/components/headers/turn"}
         Hearsay-Values: {$ref: "#/components/headers/values"}
       content: *error
   schemas:

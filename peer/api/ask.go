@@ -1,7 +1,6 @@
 package api
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -59,7 +58,7 @@ func (s *Server) ask(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithTimeout(inTraceOf(r.Context(), r), timeout)
 	defer cancel()
 	var ok bool
-	if post.Text, ok = readBody(w, r, new(bytes.Buffer), "request", wire.MaxBody); !ok {
+	if post.Text, ok = readBody(w, r, "request", wire.MaxBody); !ok {
 		return
 	}
 	leave, ok := s.stay(w, r)

@@ -101,6 +101,20 @@ func failBody(w http.ResponseWriter, err error) {
 	fail(w, bodyStatus(err), fmt.Sprintf("%v: %v", errBody, err))
 }
 
+// refuseEarly sends a whole 503 while the body is still arriving, and then drains the body. So a
+// slow client learns of the refusal immediately, and can stop.
+func refuseEarly(w http.ResponseWriter, body io.Reader, text string) {
+	rc := http.NewResponseController(w)
+	_ = rc.EnableFullDuplex() // Every server of this package supports that.
+	w.Header().Set("Connection", "close")
+	refusal := &report{ResponseWriter: w}
+	fail(refusal, http.StatusServiceUnavailable, text)
+	refusal.allowWrites(requestFor)
+	refusal.send()
+	_ = rc.Flush() // An error means that the client has left.
+	drain(body)
+}
+
 // drain discards the rest of a body, and gives up after requestFor. Otherwise a client that is
 // still writing would get a TCP reset instead of the response.
 func drain(body io.Reader) {

@@ -175,7 +175,7 @@ type Refusal struct {
 func (r *Refusal) Error() string { return r.text }
 
 // Unwrap returns [node.ErrIncomplete] if the peer lacks values, [errors.ErrUnsupported] if it is of a release without a
-// parameter that the request had, and else nil.
+// parameter that the request had, and else nil or an error that is not exported.
 func (r *Refusal) Unwrap() error { return r.cause }
 
 func (c *Client) refusal(resp *http.Response, body []byte) error {
@@ -190,6 +190,8 @@ func (c *Client) refusal(resp *http.Response, body []byte) error {
 	switch {
 	case resp.Header.Get(valuesHeader) == valuesIncomplete:
 		refusal.cause = node.ErrIncomplete
+	case resp.Header.Get(turnHeader) == turnLost:
+		refusal.cause = lostTurn{}
 	case resp.StatusCode == http.StatusBadRequest && unknownParameter().MatchString(e.Error):
 		refusal.cause = errors.ErrUnsupported
 		refusal.text += "; it is of an earlier release: upgrade it"

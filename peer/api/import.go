@@ -1,7 +1,6 @@
 package api
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -10,21 +9,18 @@ import (
 	"io"
 	"net/http"
 	"strconv"
-	"sync"
 	"time"
 
-	"hearsay/peer/internal/budget"
 	"hearsay/peer/internal/format/importline"
 	"hearsay/peer/node"
 )
 
-// importBuffers is a pool of buffers for the part of a request body that is being imported. A body of any length needs only
-// one.
-var importBuffers = sync.Pool{New: func() any { return new([MaxBatchBytes]byte) }}
-
-// partFor is how long lines are collected before they are published, if the buffer does not fill.
+// partFor is how long lines are collected before they are published, unless they reach MaxBatchBytes.
 // So the rows of a slow export reach their readers while the export runs.
 const partFor = time.Second
+
+// errImported ends an import whose whole body has been read.
+var errImported = errors.New("the body has ended")
 
 // Imported is the answer to POST /import.
 type Imported struct {
@@ -73,48 +69,50 @@ func (s *Server) importLines(w http.ResponseWriter, r *http.Request) {
 		fail(w, http.StatusBadRequest, "an Idempotency-Key is for one message; use POST /publish, or give each line an idempotency_key")
 		return
 	}
+	publishedBefore := s.sender.Published()
 	sent := r.Body
 	undecoded, ok := decodeBody(w, r)
 	if !ok {
 		return
 	}
-	body := importBody{ctx: r.Context(), in: r.Body, memory: s.budgets.bodies, small: make([]byte, smallBody)}
-	defer body.shrink()
+	body := newUpload(s.uploads, r.Body, MaxBatchBytes)
+	defer body.close()
 	done := importline.Progress{Defaults: importline.Defaults{Transient: kind.Transient, TTL: kind.TTL, Copies: kind.Copies}, Keyed: int(keyed)}
-	var accepted []node.Receipt
+	var accepted receipts
 	unsavedCount := 0
 	onlyValues := true
 	send := func(ctx context.Context, posts []node.Post) ([]node.Receipt, error) {
-		receipts, err := s.node.SendAll(ctx, posts)
-		accepted = append(accepted, receipts...)
+		list, err := s.node.SendAll(ctx, posts)
+		for _, receipt := range list {
+			accepted.add(receipt)
+		}
 		for i := range posts {
 			onlyValues = onlyValues && posts[i].Keep
 		}
-		return receipts, err
+		return list, err
 	}
 	var err, unsaved error
-	for err == nil && unsaved == nil && !body.ended {
-		var lines []byte
-		lines, err = body.next()
-		ctx, cancel := publishContext(r)
-		release, busy := s.budgets.takeLines(ctx, lines)
-		if busy != nil {
-			cancel()
-			err = busy
+	for err == nil && unsaved == nil {
+		var usable bool
+		if usable, err = readPart(r.Context(), body); !usable {
 			break
 		}
+		ctx, cancel := publishContext(r)
 		before := done
-		if stopped := done.Import(ctx, lines, send); stopped != nil {
+		if stopped := importPart(ctx, body, &done, send); stopped != nil {
 			err = stopped
 		}
 		cancel()
-		if unsaved = s.sync(ctx, r, kind.Copies, accepted...); unsaved != nil {
-			done = before
-			unsavedCount = len(accepted)
+		if err != nil {
+			body.close()
 		}
-		accepted = nil
-		release()
+		if unsaved = s.sync(ctx, r, kind.Copies, accepted.awaitAt(s.node)); unsaved != nil {
+			done = before
+			unsavedCount = accepted.count
+		}
+		accepted = receipts{}
 	}
+	body.close()
 	drain(sent)
 	result := Imported{
 		Count: done.Count, Set: done.Set, Deleted: done.Deleted, Transient: done.Transient,
@@ -129,7 +127,10 @@ func (s *Server) importLines(w http.ResponseWriter, r *http.Request) {
 			advice += ", and repeats other messages unless they have an idempotency_key"
 		}
 		unacknowledged{Imported: &result, Messages: unsavedCount}.fail(w, unsaved, advice)
-	case err != nil:
+	case !errors.Is(err, errImported):
+		if done.Count == 0 {
+			s.inviteRetry(w, err, publishedBefore)
+		}
 		result.Line = done.Lines + 1
 		result.Error = err.Error()
 		answer(w, importStatus(err), result)
@@ -151,93 +152,44 @@ func importStatus(err error) int {
 	return statusOf(err)
 }
 
-// importBody splits a request body of any length into parts that consist of whole lines.
-type importBody struct {
-	ctx    context.Context
-	in     io.Reader
-	memory *budget.Budget
-	small  []byte               // small is the buffer at the start of each part.
-	large  *[MaxBatchBytes]byte // large replaces small once that is full. It is nil otherwise.
-	free   func()               // free returns the size of large to memory.
-	rest   []byte               // rest is the incomplete line at the end of the buffer.
-	ended  bool                 // nothing more can be read
-}
-
-func (b *importBody) buffer() []byte {
-	if b.large != nil {
-		return b.large[:]
-	}
-	return b.small
-}
-
-// grow replaces the full small buffer by a large one, if there is memory. It waits for that only
-// if the small buffer has no complete line.
-func (b *importBody) grow() (err error) {
-	var ok bool
-	if b.free, ok = b.memory.TryTake(MaxBatchBytes); !ok {
-		if bytes.IndexByte(b.small, '\n') >= 0 {
-			return nil
+// readPart reads the next part of an import. It waits for memory only if a single line needs it.
+// If usable is true, the whole lines in body are good, and any error is about what follows them.
+func readPart(ctx context.Context, body *upload) (usable bool, err error) {
+	body.claim.restart()
+	began := time.Now()
+	for err == nil && !body.hasLine() && body.unfinished <= importline.MaxBytes {
+		if err := body.awaitRoom(ctx); err != nil {
+			return false, err
 		}
-		if b.free, err = takeWithin(b.ctx, b.memory, MaxBatchBytes); err != nil {
+		err = body.read()
+	}
+	if err := body.protect(); err != nil {
+		return false, err
+	}
+	for err == nil && body.size < MaxBatchBytes && time.Since(began) < partFor && body.hasSpareRoom() {
+		err = body.read()
+	}
+	switch {
+	case err == nil:
+		return true, nil
+	case errors.Is(err, io.EOF):
+		return true, errImported
+	}
+	// The lines of a damaged body may not be the ones that were sent.
+	return !isDamaged(err), fmt.Errorf("%w: %w", errBody, err)
+}
+
+// importPart publishes the whole lines in body.
+func importPart(ctx context.Context, body *upload, done *importline.Progress, send importline.SendAll) error {
+	for lines := body.next(); len(lines) > 0; lines = body.next() {
+		if err := done.Import(ctx, lines, send); err != nil {
 			return err
 		}
 	}
-	b.large = importBuffers.Get().(*[MaxBatchBytes]byte)
-	copy(b.large[:], b.small)
+	if body.unfinished > importline.MaxBytes {
+		return importline.TooLong(body.unfinishedLine())
+	}
 	return nil
-}
-
-// shrink gives the large buffer back. The node copies what it publishes, so it can be reused.
-func (b *importBody) shrink() {
-	if b.large != nil {
-		importBuffers.Put(b.large)
-		b.large = nil
-		b.free()
-	}
-}
-
-// next returns the next complete lines of the body, which are valid until the next call. It may
-// return both lines and an error. The lines are then still good, and the error is about the line
-// that follows them.
-func (b *importBody) next() (lines []byte, err error) {
-	began := time.Now()
-	size := len(b.rest)
-	if size < smallBody {
-		copy(b.small, b.rest)
-		b.shrink()
-	} else {
-		copy(b.buffer(), b.rest)
-	}
-	for err == nil && time.Since(began) < partFor {
-		if size == smallBody && b.large == nil {
-			if err := b.grow(); err != nil {
-				return nil, err
-			}
-		}
-		if size == len(b.buffer()) {
-			break
-		}
-		var n int
-		n, err = b.in.Read(b.buffer()[size:])
-		size += n
-	}
-	buffer := b.buffer()
-	b.ended = err != nil
-	if errors.Is(err, io.EOF) {
-		return buffer[:size], nil
-	}
-	if isDamaged(err) {
-		size = 0 // These lines may not be the ones that were sent.
-	}
-	lines = buffer[:bytes.LastIndexByte(buffer[:size], '\n')+1]
-	b.rest = buffer[len(lines):size]
-	switch {
-	case err != nil:
-		return lines, fmt.Errorf("%w: %w", errBody, err)
-	case len(b.rest) > importline.MaxBytes:
-		return lines, importline.TooLong(b.rest)
-	}
-	return lines, nil
 }
 
 // Import publishes one message for each JSON line. The lines have the JSON format of [Message]. Pass at most [MaxBatchBytes]

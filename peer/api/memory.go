@@ -1,104 +1,275 @@
 package api
 
 import (
-	"bufio"
-	"bytes"
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"io"
 	"log/slog"
-	"net/http"
+	"slices"
+	"sync"
 	"time"
-
-	"hearsay/peer/internal/budget"
 )
 
-// These limits are for all clients of one server together.
 const (
-	// maxBatchMemory limits the bodies of batches and imports that are in memory. A further batch
-	// waits, and a further import continues in parts of smallBody. A slow client holds its part while
-	// it uploads, so the limit leaves room for many of those.
-	maxBatchMemory = 16 * MaxBatchBytes
-	// maxUnansweredLines limits the lines that are being published, each of which has a receipt. A
-	// further batch waits.
-	maxUnansweredLines = 4 * MaxBatchLines
-	// smallBody and fewLines are what each request may have regardless of those limits.
-	smallBody = 32 << 10
-	fewLines  = 256
-	// maxReports limits the responses of GET /status that are in memory, and those of GET /metrics.
-	// Each takes up to 2 MiB. A further request waits.
-	maxReports = 8
+	// slowAfter is how long a client may keep the peer waiting in all, before it counts as slow. In
+	// that time, a line of 20 Mbit/s carries the largest batch.
+	slowAfter = 500 * time.Millisecond
+	// recheckEvery is how often a waiting request looks for clients that have become slow.
+	recheckEvery = slowAfter / 10
+	// warnAfter is the wait for memory that the log reports. Shorter ones are normal in a burst.
+	warnAfter = time.Second
+	// warnEvery limits how often the log reports that the memory is short.
+	warnEvery = time.Minute
 )
 
-var errBusy = errors.New("other clients' batches have used up the memory for batches; try again later, or in batches of up to 32 KiB and 256 lines, which never wait")
+var (
+	errEvicted  = errors.New("the client is slow, and faster ones needed the memory that it held")
+	errNoMemory = errors.New("other clients have used up the memory")
+)
 
-// budgets has the memory that the clients of a server share.
-type budgets struct {
-	bodies, lines *budget.Budget
+// memory limits the bytes that the requests of one server hold together. It is safe for concurrent
+// use. Three rules keep a slow client from delaying others:
+//
+//   - A request holds only bytes that exist, and reserves none for those that have yet to arrive.
+//   - A request grows only while the rest of it would fit, and its own size would still be free.
+//     So one request can always finish, and large ones leave room for smaller ones.
+//   - A request that finds no room evicts the slowest clients, unless its own client is slow too.
+type memory struct {
+	limit   int
+	log     *slog.Logger
+	warning string // warning is what the log says while the memory is short.
+
+	mu       sync.Mutex
+	used     int
+	claims   []*claim
+	waiting  []*claim // waiting has the claims that wait in take, the oldest first.
+	delayed  uint64
+	evicted  uint64
+	warnedAt time.Time
 }
 
-func newBudgets(log *slog.Logger) budgets {
-	const remedy = "send fewer or smaller batches at a time"
-	return budgets{
-		bodies: budget.New(maxBatchMemory, log, "batches wait, since the API has reached its limit of bytes in batches: "+remedy),
-		lines:  budget.New(maxUnansweredLines, log, "batches wait, since the API has reached its limit of lines in batches: "+remedy),
+// claim is one request's part of a memory, whose lock guards its fields.
+type claim struct {
+	memory *memory
+	size   int    // size is the most that the request will hold.
+	evict  func() // evict frees what the request holds. It runs under the memory's lock.
+
+	held      int
+	wanted    int           // wanted is the amount for which the claim waits.
+	turn      chan struct{} // turn is closed when the wait has ended.
+	protected bool          // The request no longer waits for its client, so it is not evicted.
+	evicted   bool
+
+	transferred   time.Duration // transferred is the duration of the finished transfers.
+	transferBegan time.Time     // transferBegan is zero between transfers.
+}
+
+// open returns an empty claim, which the caller must close.
+func (m *memory) open(size int, evict func()) *claim {
+	c := &claim{memory: m, size: min(size, m.limit/2), evict: evict}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.claims = append(m.claims, c)
+	return c
+}
+
+func (c *claim) close() {
+	m := c.memory
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.claims = slices.DeleteFunc(m.claims, func(other *claim) bool { return other == c })
+	c.shrink(0)
+	m.serve()
+}
+
+// transfer runs a read from the client or a write to it, and counts its time against the client.
+// It returns errEvicted if the claim has been evicted.
+func (c *claim) transfer(do func()) error {
+	m := c.memory
+	m.mu.Lock()
+	c.transferBegan = time.Now()
+	m.mu.Unlock()
+	do()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	c.transferred = c.transferTime()
+	c.transferBegan = time.Time{}
+	return c.err()
+}
+
+func (c *claim) transferTime() time.Duration {
+	if c.transferBegan.IsZero() {
+		return c.transferred
+	}
+	return c.transferred + time.Since(c.transferBegan)
+}
+
+// protect ends the time in which the claim may be evicted. It returns errEvicted if it is too late.
+func (c *claim) protect() error {
+	c.memory.mu.Lock()
+	defer c.memory.mu.Unlock()
+	c.protected = true
+	return c.err()
+}
+
+// restart undoes protect, and forgets how slow the client has been.
+func (c *claim) restart() {
+	c.memory.mu.Lock()
+	defer c.memory.mu.Unlock()
+	c.protected = false
+	c.transferred = 0
+}
+
+func (c *claim) err() error {
+	if c.evicted {
+		return errEvicted
+	}
+	return nil
+}
+
+// keepAtMost gives back what the claim holds beyond an amount.
+func (c *claim) keepAtMost(amount int) {
+	c.memory.mu.Lock()
+	defer c.memory.mu.Unlock()
+	c.shrink(amount)
+	c.memory.serve()
+}
+
+// takeSpare adds an amount that the request can do without, if half of the memory stays free.
+func (c *claim) takeSpare(amount int) bool {
+	m := c.memory
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.used+amount > m.limit/2 {
+		return false
+	}
+	c.grow(amount)
+	return true
+}
+
+// take adds an amount to the claim. It waits up to publishFor for room.
+func (c *claim) take(ctx context.Context, amount int) error {
+	m := c.memory
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if c.evicted {
+		return errEvicted
+	}
+	if c.shortfall() <= 0 {
+		c.grow(amount)
+		return nil
+	}
+	c.wanted = amount
+	c.turn = make(chan struct{})
+	m.waiting = append(m.waiting, c)
+	began := time.Now()
+	for c.makeRoom(); c.wanted > 0; c.makeRoom() {
+		if ctx.Err() != nil || time.Since(began) >= publishFor {
+			c.endWait()
+			m.countDelay()
+			return errNoMemory
+		}
+		m.mu.Unlock()
+		select {
+		case <-c.turn:
+		case <-ctx.Done():
+		case <-time.After(recheckEvery):
+		}
+		m.mu.Lock()
+	}
+	if time.Since(began) >= warnAfter {
+		m.countDelay()
+	}
+	return c.err()
+}
+
+// shortfall returns how much more memory must be free before the claim may grow.
+func (c *claim) shortfall() int {
+	rest := max(c.size-c.held, 0)
+	return rest + c.size - (c.memory.limit - c.memory.used)
+}
+
+func (c *claim) grow(amount int) {
+	c.held += amount
+	c.memory.used += amount
+}
+
+func (c *claim) shrink(to int) { c.grow(min(to-c.held, 0)) }
+
+func (c *claim) endWait() {
+	if c.wanted > 0 {
+		c.wanted = 0
+		close(c.turn)
+		c.memory.waiting = slices.DeleteFunc(c.memory.waiting, func(other *claim) bool { return other == c })
 	}
 }
 
-// takeWithin waits up to publishFor for a part of b.
-func takeWithin(ctx context.Context, b *budget.Budget, amount int) (release func(), err error) {
-	ctx, cancel := context.WithTimeout(ctx, publishFor)
-	defer cancel()
-	if release, err = b.Take(ctx, amount); err != nil {
-		return nil, errBusy
-	}
-	return release, nil
-}
-
-// takeBody reserves the memory for the body of a batch, which decodeBody has prepared.
-func (b budgets) takeBody(r *http.Request) (release func(), err error) {
-	size := int(min(r.ContentLength, MaxBatchBytes))
-	if size < 0 || contentCoding(r) != "" {
-		body := bufio.NewReaderSize(r.Body, smallBody+1)
-		r.Body = io.NopCloser(body)
-		start, _ := body.Peek(smallBody + 1) // The next read repeats an error.
-		size = len(start)
-		if size > smallBody {
-			size = MaxBatchBytes
+// serve lets the waiting claims grow that have room now.
+func (m *memory) serve() {
+	for i := 0; i < len(m.waiting); {
+		if !m.waiting[i].grant() {
+			i++
 		}
 	}
-	if size <= smallBody {
-		return func() {}, nil
-	}
-	return takeWithin(r.Context(), b.bodies, size)
 }
 
-// takeLines reserves the memory for the receipts of some lines.
-func (b budgets) takeLines(ctx context.Context, lines []byte) (release func(), err error) {
-	count := bytes.Count(lines, []byte("\n"))
-	if count <= fewLines {
-		return func() {}, nil
+// grant ends the wait of a claim that has room.
+func (c *claim) grant() bool {
+	if c.shortfall() > 0 {
+		return false
 	}
-	return takeWithin(ctx, b.lines, count)
+	c.grow(c.wanted)
+	c.endWait()
+	return true
 }
 
-// limitReports lets maxReports requests for each of the large reports run at a time.
-func limitReports(next http.Handler, log *slog.Logger) http.Handler {
-	reports := map[string]*budget.Budget{}
-	for _, path := range []string{"/status", "/metrics"} {
-		reports[path] = budget.New(maxReports, log, fmt.Sprintf("requests for %s wait, since too many are being answered: ask less often", path))
+// makeRoom evicts the slowest clients for a waiting claim, if that is enough to end its wait.
+func (c *claim) makeRoom() {
+	m := c.memory
+	if c.wanted == 0 || c.transferTime() >= slowAfter {
+		return
 	}
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if b := reports[r.URL.Path]; b != nil {
-			release, err := b.Take(r.Context(), 1)
-			if err != nil {
-				fail(w, http.StatusServiceUnavailable, err.Error())
-				return
-			}
-			defer release()
-			_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeFor)) // A stalled client must not keep others waiting.
+	slow, held := m.slowClaims()
+	if held < c.shortfall() {
+		return
+	}
+	for _, victim := range slow {
+		if c.shortfall() <= 0 {
+			break
 		}
-		next.ServeHTTP(w, r)
-	})
+		victim.evicted = true
+		victim.evict()
+		victim.shrink(0)
+		victim.endWait()
+		m.evicted++
+		m.warn()
+	}
+	c.grant()
+	m.serve()
+}
+
+// slowClaims returns the claims that may be evicted, the slowest first, and what they hold together.
+func (m *memory) slowClaims() (slow []*claim, held int) {
+	timePerByte := map[*claim]float64{}
+	for _, c := range m.claims {
+		if took := c.transferTime(); c.held > 0 && !c.protected && took >= slowAfter {
+			slow = append(slow, c)
+			held += c.held
+			timePerByte[c] = float64(took) / float64(c.held)
+		}
+	}
+	slices.SortStableFunc(slow, func(a, b *claim) int { return cmp.Compare(timePerByte[b], timePerByte[a]) })
+	return slow, held
+}
+
+func (m *memory) countDelay() {
+	m.delayed++
+	m.warn()
+}
+
+func (m *memory) warn() {
+	if time.Since(m.warnedAt) >= warnEvery {
+		m.warnedAt = time.Now()
+		m.log.Warn(m.warning, "limit", m.limit, "delayed", m.delayed, "evicted", m.evicted)
+	}
 }

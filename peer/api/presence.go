@@ -1,7 +1,6 @@
 package api
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/base64"
@@ -64,7 +63,7 @@ func (s *Server) announce(w http.ResponseWriter, r *http.Request) {
 		fail(w, http.StatusBadRequest, err.Error())
 		return
 	}
-	data, ok := readBody(w, r, new(bytes.Buffer), "data of a name", node.MaxTokenData)
+	data, ok := readBody(w, r, "data of a name", node.MaxTokenData)
 	if !ok {
 		return
 	}

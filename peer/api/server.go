@@ -22,6 +22,7 @@ import (
 	"hearsay/internal/core/doctor"
 	"hearsay/internal/core/wire"
 	"hearsay/peer/internal/shell/gateway"
+	"hearsay/peer/internal/shell/sending"
 	"hearsay/peer/internal/web"
 	"hearsay/peer/node"
 )
@@ -56,7 +57,8 @@ type Server struct {
 	options *Options
 	warned  atomic.Pointer[time.Time] // when a client's doubtful filter was last logged
 
-	budgets    budgets
+	sender     *sending.Sender
+	uploads    *memory // the memory for batches and imports
 	confirming *confirming
 	workers    *memberStreams
 }
@@ -173,7 +175,8 @@ func ServeWith(n *node.Node, l net.Listener, log *slog.Logger, options Options) 
 	s.mux.HandleFunc("POST /publish/lines", s.publishLines)
 	s.mux.HandleFunc("POST /import", s.importLines)
 	s.mux.HandleFunc("GET /subscribe", s.subscribe)
-	s.budgets = newBudgets(log)
+	s.sender = gateway.Open(n).Sender
+	s.uploads = newUploadMemory(log)
 	s.confirming = new(confirming)
 	s.workers = new(memberStreams)
 	s.mux.HandleFunc("POST /handled", s.handled)

@@ -20,6 +20,7 @@ import (
 type virtualPeer struct {
 	t        *testing.T
 	node     *node.Node
+	server   *Server
 	listener pipes
 	log      strings.Builder
 }
@@ -30,6 +31,7 @@ func inVirtualTime(t *testing.T, test func(*testing.T, *virtualPeer)) {
 		must(t, err)
 		p := &virtualPeer{t: t, node: n, listener: make(pipes, 4096)}
 		s := Serve(n, p.listener, slog.New(slog.NewTextHandler(&p.log, nil)))
+		p.server = s
 		t.Cleanup(func() {
 			s.Close()
 			_ = n.Close()
@@ -46,6 +48,8 @@ type duplex struct {
 }
 
 func (d duplex) Write(p []byte) (int, error) { return d.out.Write(p) }
+
+func (d duplex) SetWriteDeadline(t time.Time) error { return d.out.SetWriteDeadline(t) }
 
 func (d duplex) Close() error {
 	_ = d.out.Close()

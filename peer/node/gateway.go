@@ -3,11 +3,13 @@ package node
 import (
 	"cmp"
 	"context"
+	"iter"
 	"time"
 
 	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/read/group"
 	"hearsay/internal/core/read/readers"
+	"hearsay/internal/core/send/outbox"
 	"hearsay/peer/internal/shell/gateway"
 	"hearsay/peer/internal/shell/loop"
 )
@@ -18,7 +20,7 @@ func init() {
 
 func (n *Node) core() *gateway.Core {
 	return &gateway.Core{
-		Loop: n.shell.Loop, Sender: n.sender, SyncValues: n.folder.SyncValues,
+		Loop: n.shell.Loop, Sender: n.sender, Await: n.awaitEach, SyncValues: n.folder.SyncValues,
 		Folder: n.cfg.Data, SetBytes: cmp.Or(n.cfg.RetainBytes64, DefaultRetainBytes),
 		Log: n.shell.Mesh.Log(), WithReader: n.reading.withReader, FillAll: n.reading.subscriptions.StopSparing, SetOverlay: n.reading.setOverlay,
 		ConfirmStride: confirmStride,
@@ -28,6 +30,12 @@ func (n *Node) core() *gateway.Core {
 		AdmitClient: n.admitClient, CheckDoors: n.checkDoors, Confine: n.confine,
 		Join: n.joinOnceLoaded, WithMember: withMember, Crashes: func(w gateway.Worker) map[int]int { return w.(*Worker).crashes },
 	}
+}
+
+func (n *Node) awaitEach(ctx context.Context, receipts iter.Seq[gateway.Receipt]) error {
+	return n.await(ctx, func(yield func(outbox.Receipt) bool) {
+		receipts(func(r gateway.Receipt) bool { return yield(r.(*Receipt).inOutbox()) })
+	})
 }
 
 func (n *Node) readiness(ctx context.Context) (gateway.Readiness, error) {

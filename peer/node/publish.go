@@ -52,16 +52,19 @@ func (r *Receipt) set(accepted *outbox.Receipt) {
 func inOutbox(receipts []Receipt) iter.Seq[outbox.Receipt] {
 	return func(yield func(outbox.Receipt) bool) {
 		for i := range receipts {
-			r := &receipts[i]
-			known := outbox.Receipt{ID: outbox.ID{Origin: r.Origin, Seq: r.Seq}, Copies: int(r.copies), Keyed: r.keyed, Repeated: r.Repeated}
-			if r.Transient {
-				known.Lane = outbox.Transient
-			}
-			if !yield(known) {
+			if !yield(receipts[i].inOutbox()) {
 				return
 			}
 		}
 	}
+}
+
+func (r *Receipt) inOutbox() outbox.Receipt {
+	known := outbox.Receipt{ID: outbox.ID{Origin: r.Origin, Seq: r.Seq}, Copies: int(r.copies), Keyed: r.keyed, Repeated: r.Repeated}
+	if r.Transient {
+		known.Lane = outbox.Transient
+	}
+	return known
 }
 
 // ID names the message: no other has the same.

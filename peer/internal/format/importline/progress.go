@@ -70,7 +70,8 @@ type Progress struct {
 // Import sends the message of each line, in order. It stops at the first line that is invalid or that send rejects. The caller
 // must wait for the acknowledgements.
 func (p *Progress) Import(ctx context.Context, lines []byte, send SendAll) error {
-	var b batch
+	most := min(bytes.Count(lines, []byte("\n"))+1, postsPerBatch)
+	b := batch{posts: make([]node.Post, 0, most), linesBefore: make([]int, 0, most)}
 	for len(lines) > 0 {
 		var bad error
 		lines, bad = b.parse(lines, p.Defaults, MaxKeyed-p.Keyed)

@@ -3,6 +3,7 @@ package gateway
 
 import (
 	"context"
+	"iter"
 	"net/netip"
 	"time"
 
@@ -15,12 +16,13 @@ import (
 	"hearsay/peer/internal/shell/sending"
 )
 
-// Node stands for *node.Node, Feed for *node.Feed, and Worker for *node.Worker. They are interfaces because
-// package node imports this package.
+// Node stands for *node.Node, Feed for *node.Feed, Worker for *node.Worker, and Receipt for
+// *node.Receipt. They are interfaces because package node imports this package.
 type (
-	Node   interface{ ID() wire.ID }
-	Feed   interface{ Lost() (missed, gaps uint64) }
-	Worker interface{ Confirm(count int) error }
+	Node    interface{ ID() wire.ID }
+	Feed    interface{ Lost() (missed, gaps uint64) }
+	Worker  interface{ Confirm(count int) error }
+	Receipt interface{ TraceID() string }
 )
 
 // Open returns the internals of a running node. Package node assigns this variable, because this
@@ -45,6 +47,8 @@ type Core struct {
 	Loop
 	// Sender publishes the messages of MQTT clients, by the same path as Node.Send.
 	Sender *sending.Sender
+	// Await is like Node.Await, but needs no slice of all receipts.
+	Await func(context.Context, iter.Seq[Receipt]) error
 	// Folder is the path of the node's data folder, or empty if it has none.
 	Folder string
 	// SyncValues waits until the kept values are on disk. Without a data folder, it returns nil at once.

@@ -272,16 +272,16 @@ func senderThrough(ctx context.Context, client *api.Client, ids bool) sender {
 	parent := os.Getenv("TRACEPARENT")
 	return sender{
 		one: func(post node.Post) (api.Published, error) {
-			return client.Post(ctx, post, parent)
+			return untilItsTurn(func() (api.Published, error) { return client.Post(ctx, post, parent) })
 		},
 		batch: func(post node.Post) (api.Batch, error) {
 			if !client.TakesBatches() {
 				return api.Batch{}, errNoBatches
 			}
-			return client.PostLines(ctx, post, ids, parent)
+			return untilItsTurn(func() (api.Batch, error) { return client.PostLines(ctx, post, ids, parent) })
 		},
 		imports: func(lines []byte, options api.ImportOptions) (api.Imported, error) {
-			return client.ImportWith(ctx, lines, options, parent)
+			return untilItsTurn(func() (api.Imported, error) { return client.ImportWith(ctx, lines, options, parent) })
 		},
 		leave: func() error { return nil },
 	}

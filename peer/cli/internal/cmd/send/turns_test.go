@@ -1,0 +1,45 @@
+package send
+
+import (
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"hearsay/peer/api"
+	"hearsay/peer/node"
+)
+
+// busyPeer refuses all requests but every fourth.
+type busyPeer struct {
+	header   http.Header
+	requests int
+}
+
+func (p *busyPeer) RoundTrip(*http.Request) (*http.Response, error) {
+	p.requests++
+	resp := &http.Response{StatusCode: http.StatusServiceUnavailable, Header: p.header, Body: io.NopCloser(strings.NewReader("{}"))}
+	if p.requests%4 == 0 {
+		resp.StatusCode = http.StatusOK
+		resp.Header = http.Header{"Batch-Lines": {"1"}}
+	}
+	return resp, nil
+}
+
+func TestACommandWaitsOnlyWhileOthersHaveTheirTurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		peer := &busyPeer{header: http.Header{"Hearsay-Turn": {"lost"}}}
+		send := senderThrough(t.Context(), api.NewClient("peer.invalid:1").By(peer), false)
+		_, oneErr := send.one(node.Post{})
+		_, batchErr := send.batch(node.Post{})
+		_, importErr := send.imports(nil, api.ImportOptions{})
+		if oneErr != nil || batchErr != nil || importErr != nil || peer.requests != 12 {
+			t.Errorf("after %d requests: %v, %v, %v", peer.requests, oneErr, batchErr, importErr)
+		}
+		peer.header = http.Header{"Retry-After": {"1"}}
+		if _, err := send.one(node.Post{}); err == nil {
+			t.Error("the command has waited for a peer that makes no progress")
+		}
+	})
+}
