@@ -80,7 +80,7 @@ func (s *Server) serve(k socket) {
 	c.arrived = cmp.Or(k.queuedSince, c.began)
 	c.ctx, c.end = context.WithCancelCause(s.ctx)
 	c.out.Open(k.Conn, k.raw, &s.counts.out, func() {
-		c.end(refusal.New(refusal.CauseStalled, 0, "the client has not read its messages for %v", transport.StallFor))
+		c.end(refusal.New(refusal.CauseStalled, 0, "the client has not read its messages for %v or more", transport.StallFor))
 	})
 	c.out.WriteDirectly()
 	c.input.init(c)

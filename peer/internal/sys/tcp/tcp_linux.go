@@ -33,8 +33,8 @@ func Silence(c *net.TCPConn) (silent time.Duration, unanswered bool) {
 }
 
 // Acknowledged returns how many bytes the remote host has acknowledged, or 0 if that is unknown.
-func Acknowledged(c net.Conn) uint64 {
-	if info := infoOf(Of(c)); info != nil {
+func Acknowledged(c *net.TCPConn) uint64 {
+	if info := infoOf(c); info != nil {
 		return info.Bytes_acked
 	}
 	return 0

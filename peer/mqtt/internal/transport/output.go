@@ -9,6 +9,7 @@ import (
 
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/peer/internal/sys/quickio"
+	"hearsay/peer/internal/sys/tcp"
 )
 
 const (
@@ -60,11 +61,18 @@ type segment struct {
 }
 
 // Open prepares o to write to conn, beneath which is the socket raw. It calls stalled when the other
-// side has accepted nothing for StallFor.
+// side reads too slowly.
 func (o *Output) Open(conn, raw net.Conn, counts *Traffic, stalled func()) {
 	o.conn = conn
 	o.counts = counts
-	o.watch.socket = raw
+	o.watch.probe = func() (acknowledged uint64, gone bool) {
+		socket := tcp.Of(raw)
+		if socket == nil {
+			return 0, false
+		}
+		silent, unanswered := tcp.Silence(socket)
+		return tcp.Acknowledged(socket), unanswered && silent >= StallFor
+	}
 	o.watch.stalled = func() {
 		stalled()
 		_ = conn.SetWriteDeadline(time.Unix(1, 0)) // If this fails, Write fails too.

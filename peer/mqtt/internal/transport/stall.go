@@ -1,32 +1,38 @@
 package transport
 
 import (
-	"net"
 	"sync"
 	"time"
-
-	"hearsay/peer/internal/sys/tcp"
 )
 
 const (
-	// StallFor is how long a client may accept nothing while bytes wait for it. It is then
-	// disconnected.
+	// StallFor is how long a client may take to read WriteSize bytes. A slower client is disconnected.
 	StallFor = time.Minute
+	// maxReadingTime limits how long a client may take for the bytes that its TCP has acknowledged.
+	// By our measurement, Linux acknowledges more once the program has read up to 128 KiB, or up to
+	// a ninth of a larger receive buffer. So this is enough for a buffer of 2.8 MiB.
+	maxReadingTime = 5 * StallFor
+	// readingMargin is added to that time, for the delay until the next acknowledgement arrives.
+	readingMargin = StallFor / 6
 	// stallPoll is how often a blocked write checks for progress.
 	stallPoll = StallFor / 30
 )
 
-// stallWatch detects that a write makes no progress. A write deadline cannot do that, because Linux
-// wakes a writer only when a third of the socket's buffer is free, which can be megabytes. So bytes
-// that the remote host's TCP acknowledges count as progress too.
+// stallWatch detects that a client reads too slowly. The duration of a write does not show that,
+// for two reasons. Linux wakes a writer only when a third of the socket's buffer is free. And the
+// client's TCP accepts nothing until the client has read a large part of its own buffer. So the
+// client gets the time to read the bytes that its TCP has acknowledged.
 type stallWatch struct {
-	socket  net.Conn
+	// probe returns the bytes that the client's TCP has acknowledged, or 0 if that is unknown. gone
+	// means that the client's host has not answered for StallFor.
+	probe   func() (acknowledged uint64, gone bool)
 	stalled func()
 
 	mu           sync.Mutex
 	timer        *time.Timer
-	progressAt   time.Time // zero while there is no write
+	progressAt   time.Time // when the write began or last made progress; zero while there is none
 	acknowledged uint64    // the count at the last poll
+	readBy       time.Time // when the slowest allowed client has read those bytes
 }
 
 // start notes that a write begins.
@@ -62,11 +68,17 @@ func (w *stallWatch) hasStalled() bool {
 	if w.progressAt.IsZero() {
 		return false
 	}
-	if count := tcp.Acknowledged(w.socket); count > w.acknowledged {
+	now := time.Now()
+	count, gone := w.probe()
+	if count > w.acknowledged {
+		bytes := min(count-w.acknowledged, uint64(maxReadingTime/StallFor)*WriteSize)
+		needed := max(w.readBy.Sub(now), 0) + StallFor*time.Duration(bytes)/WriteSize
+		w.readBy = now.Add(min(needed, maxReadingTime))
 		w.acknowledged = count
-		w.progressAt = time.Now()
+		w.progressAt = now
 	}
-	if time.Since(w.progressAt) >= StallFor {
+	mayBeReading := !gone && now.Before(w.readBy.Add(readingMargin))
+	if !mayBeReading && now.Sub(w.progressAt) >= StallFor {
 		return true
 	}
 	w.timer.Reset(stallPoll)
