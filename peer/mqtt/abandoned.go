@@ -41,7 +41,7 @@ func (c *client) isAbandoned(waitsSince time.Time, mayHarm bool) bool {
 }
 
 // serveAbandoned serves an abandoned connection to its end. It answers as usual, because the client may have closed only its sending half.
-func (c *client) serveAbandoned(connack *packet.Packet) error {
+func (c *client) serveAbandoned(l *packet.Login, connack *packet.Packet) error {
 	if c.feed != nil { // The session was opened before the client gave up.
 		c.session.close()
 	}
@@ -51,7 +51,8 @@ func (c *client) serveAbandoned(connack *packet.Packet) error {
 		c.dateAbandoned()
 		c.answer(connack, nil)
 		c.input.open()
-		err = c.publishAbandoned()
+		a := abandonedConnection{client: c, recalls: !l.Clean && c.feed == nil}
+		err = a.publish()
 	}
 	if errors.Is(err, errBroken) {
 		return errGaveUp
@@ -59,23 +60,38 @@ func (c *client) serveAbandoned(connack *packet.Packet) error {
 	return err
 }
 
-// publishAbandoned publishes the messages of an abandoned connection, and ignores its subscriptions. It returns why the connection ends.
-func (c *client) publishAbandoned() error {
-	// A retained message on the will's topic, such as "online", would stay for ever without the will that ends it. So it is
-	// published only if DISCONNECT withdraws the will.
+// abandonedConnection publishes the messages of an abandoned connection.
+type abandonedConnection struct {
+	client  *client
+	recalls bool // The packet IDs of the client's other connections apply, and are not known yet.
+	hasQoS2 bool // The client has sent a PUBLISH at QoS 2, or a PUBREL.
+}
+
+// publish publishes the messages, and ignores the subscriptions. It returns why the connection ends.
+func (a *abandonedConnection) publish() error {
+	c := a.client
+	defer func() {
+		if a.hasQoS2 {
+			c.saveReceived()
+		}
+	}()
+	// A retained message on the will's topic, such as "online", would stay for ever without the will
+	// that ends it. So it is published only if DISCONNECT withdraws the will. If the server could not
+	// read that far ahead, the last such message waits here for the DISCONNECT.
 	var birth *packet.Packet
+	holdsBirths := c.will.record != nil && !c.input.seesGoodbye()
 	for c.ctx.Err() == nil {
 		var p packet.Packet
 		err := c.input.read(&p)
 		switch {
 		case err != nil:
-		case p.Type == packet.Publish && p.Retain && c.will.record != nil && p.Topic == c.will.record.Will.Topic:
+		case p.Type == packet.Publish && p.Retain && holdsBirths && p.Topic == c.will.record.Will.Topic:
 			p.Payload = bytes.Clone(p.Payload)
 			birth = &p
 		case p.Type == packet.Publish, p.Type == packet.Pubrel:
-			err = c.handleAbandoned(&p)
+			err = a.handle(&p)
 		case p.Type == packet.Disconnect && p.Reason == packet.Success && birth != nil:
-			return cmp.Or(c.handleAbandoned(birth), errGoodbye)
+			return cmp.Or(a.handle(birth), errGoodbye)
 		case p.Type == packet.Disconnect:
 			return errGoodbye
 		}
@@ -86,9 +102,17 @@ func (c *client) publishAbandoned() error {
 	return errBroken
 }
 
-// handleAbandoned is like handle, but skips a retained message if the client has since written that topic on another connection.
-func (c *client) handleAbandoned(p *packet.Packet) error {
-	if err := c.handle(p); !errors.Is(err, refusal.ErrTakenOver) {
+// handle is like client.handle, but skips a retained message if the client has since written that
+// topic on another connection.
+func (a *abandonedConnection) handle(p *packet.Packet) error {
+	if p.QoS == 2 || p.Type == packet.Pubrel {
+		if a.recalls {
+			a.client.recallReceived()
+		}
+		a.recalls = false
+		a.hasQoS2 = true
+	}
+	if err := a.client.handle(p); !errors.Is(err, refusal.ErrTakenOver) {
 		return err
 	}
 	return nil

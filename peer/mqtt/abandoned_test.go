@@ -22,6 +22,7 @@ import (
 	"hearsay/internal/testkit"
 	"hearsay/peer/mqtt/internal/mqtttest"
 	"hearsay/peer/mqtt/internal/transport"
+	"hearsay/peer/node"
 )
 
 // pretendPause makes the server conclude that it has just been paused for d.
@@ -282,6 +283,147 @@ func TestAPeerThatHangsTellsAbandonedConnectionsFromPatientOnesOnEveryTransport(
 			if !slices.Equal(got, want) {
 				t.Errorf("got %q, want %q", got, want)
 			}
+		})
+	}
+}
+
+func salePacket(id uint16, text string, dup bool) *packet.Packet {
+	return &packet.Packet{Type: packet.Publish, Topic: "sales", Payload: []byte(text), QoS: 2, ID: id, Dup: dup}
+}
+
+// sell sends a message at QoS 2, and completes its exchange.
+func (d *device) sell(p *packet.Packet) {
+	d.t.Helper()
+	d.write(p)
+	d.answer(packet.Pubrec)
+	d.write(&packet.Packet{Type: packet.Pubrel, ID: p.ID})
+	d.answer(packet.Pubcomp)
+}
+
+func TestAQoS2MessageOfAnAbandonedConnectionArrivesOnce(t *testing.T) {
+	connect := connectPacket("till", persistent)
+	original, repeated := salePacket(7, "paid", false), salePacket(7, "paid", true)
+	hang := func(p *peer, sales ...*packet.Packet) {
+		p.pretendPause(5 * time.Second)
+		for _, sale := range sales {
+			p.abandon(connect, sale)
+			time.Sleep(time.Microsecond)
+		}
+	}
+	// Each case returns the peer to which the till then connects.
+	for name, before := range map[string]func(paused, other *peer) *peer{
+		"the till returns at once": func(paused, _ *peer) *peer {
+			hang(paused, original)
+			return paused
+		},
+		"it returns to another peer": func(paused, other *peer) *peer {
+			hang(paused, original)
+			time.Sleep(time.Second)
+			return other
+		},
+		"it gives up three times": func(paused, _ *peer) *peer {
+			hang(paused, original, repeated, repeated)
+			return paused
+		},
+		"its session has the original": func(paused, other *peer) *peer {
+			d := other.resume("till")
+			d.write(original)
+			d.drop()
+			time.Sleep(10 * time.Second)
+			hang(paused, repeated)
+			return paused
+		},
+		"its half-open connection has the original": func(paused, _ *peer) *peer {
+			paused.resume("till").write(original)
+			time.Sleep(10 * time.Second)
+			hang(paused, repeated)
+			return paused
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withLAN(t, 0, func(l *lan) {
+				paused := l.add(node.Config{Copies: 2}, Config{})
+				other := l.add(node.Config{Copies: 2}, Config{})
+				time.Sleep(10 * time.Second)
+				books := other.connect("books")
+				books.subscribe(1, "sales")
+				first := paused.connect("till", persistent)
+				first.subscribe(1, "prices")
+				first.leave()
+				time.Sleep(10 * time.Second)
+
+				next := before(paused, other)
+				till := next.resume("till")
+				till.sell(repeated)
+				books.want("paid")
+				books.say("prices", "2")
+				till.want("2")
+
+				// The ID is free again, also for an equal message whose original was lost.
+				till.leave()
+				next.resume("till").sell(repeated)
+				books.want("paid")
+			})
+		})
+	}
+}
+
+func TestTheFirstConnectionOfAClientRecordsItsPacketIDsWithoutASession(t *testing.T) {
+	withLAN(t, 1, func(l *lan) {
+		p := l.peers[0]
+		books := p.connect("books")
+		books.subscribe(1, "sales")
+		p.pretendPause(5 * time.Second)
+		p.abandon(connectPacket("till", persistent), salePacket(7, "paid", false))
+		time.Sleep(time.Second)
+		till := p.connect("till", persistent)
+		if till.connack.Present {
+			l.t.Error("the abandoned connection has created a session")
+		}
+		till.sell(salePacket(7, "paid", true))
+		books.want("paid")
+	})
+}
+
+func TestPacketIDsThatAppearAfterTheClientHasMovedHideNoLaterMessage(t *testing.T) {
+	withLAN(t, 2, func(l *lan) {
+		paused, other := l.peers[0], l.peers[1]
+		till := other.connect("till", persistent)
+		time.Sleep(time.Second)
+		paused.pretendPause(5 * time.Second)
+		paused.abandon(connectPacket("till", persistent), salePacket(7, "paid", false))
+		time.Sleep(10 * time.Second)
+		till.say("state", "still connected")
+		till.leave()
+		books := other.connect("books")
+		books.subscribe(1, "sales")
+		other.resume("till").sell(salePacket(7, "paid", true))
+		books.want("paid")
+	})
+}
+
+func TestAHastySensorLosesNoStatusIfItSaysGoodbye(t *testing.T) {
+	large := strings.Repeat("x", 200_000)
+	for name, c := range map[string]struct {
+		reading string
+		last    packet.Packet
+		want    []string
+	}{
+		"DISCONNECT":                     {"21", packet.Packet{Type: packet.Disconnect}, []string{"online", "21", "asleep"}},
+		"DISCONNECT after a large event": {large, packet.Packet{Type: packet.Disconnect}, []string{"online", large, "asleep"}},
+		"DISCONNECT that keeps the will": {"21", packet.Packet{Type: packet.Disconnect, Reason: packet.Unspecified}, []string{"21"}},
+		"no DISCONNECT":                  {"21", packet.Packet{Type: packet.Pingreq}, []string{"21"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withLAN(t, 1, func(l *lan) {
+				p := l.peers[0]
+				hub := p.connect("hub")
+				hub.subscribe(1, "#")
+				p.pretendPause(5 * time.Second)
+				p.abandon(connectPacket("sensor", withWill("state")),
+					retainedPacket("state", "online"), eventPacket("reading", c.reading), retainedPacket("state", "asleep"), &c.last)
+				hub.want(c.want...)
+			})
 		})
 	}
 }

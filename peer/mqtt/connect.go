@@ -38,10 +38,15 @@ func (c *client) connect() error {
 	}
 	connack := packet.Packet{Type: packet.Connack}
 	if err == nil {
+		err = c.takeLogin(&p)
+	}
+	if err == nil {
+		leave := c.server.arrivals.add(c)
+		defer leave()
 		err = c.open(&p, &connack)
 	}
 	if errors.Is(err, errAbandoned) {
-		return c.serveAbandoned(&connack)
+		return c.serveAbandoned(p.Login, &connack)
 	}
 	if err != nil {
 		r := refusal.Of(err)
@@ -67,9 +72,6 @@ func (c *client) connect() error {
 // It returns errAbandoned if the client has given up.
 func (c *client) open(p, connack *packet.Packet) error {
 	s := c.server
-	if err := c.takeLogin(p); err != nil {
-		return err
-	}
 	if err := c.authenticate(p.Login); err != nil {
 		return err
 	}
@@ -99,6 +101,9 @@ func (c *client) open(p, connack *packet.Packet) error {
 	s.gate.OnLoop(s.followRecords)
 	hasWill := c.will.record != nil
 	if c.isAbandoned(c.arrived, hasWill || s.isConnected(c.id)) {
+		return errAbandoned
+	}
+	if !p.Login.Clean && s.arrivals.awaitTurn(c) && c.isAbandoned(c.arrived, true) {
 		return errAbandoned
 	}
 	checked := time.Now()

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"net"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -103,6 +104,19 @@ func (in *input) Read(b []byte) (int, error) {
 func (in *input) endsWithin(patience time.Duration) bool {
 	_ = in.client.socket.SetReadDeadline(time.Time{}) // Undo an interrupt that came just after CONNECT. If this fails, Read fails too.
 	return in.socket.endsWithin(patience)
+}
+
+// seesGoodbye reports whether the packets that were read ahead include a normal DISCONNECT.
+func (in *input) seesGoodbye() bool {
+	ahead := net.Buffers(append([][]byte{in.reader.Unread()}, in.socket.chunks...))
+	r := packet.Reader{From: &ahead, Version: in.reader.Version, Limit: largePacket, Skips: true}
+	var p packet.Packet
+	for r.Read(&p) == nil {
+		if p.Type == packet.Disconnect {
+			return p.Reason == packet.Success
+		}
+	}
+	return false
 }
 
 func (in *input) setDeadline(t time.Time) {

@@ -73,14 +73,21 @@ func (c *client) sentAt(m *node.Message) sessions.Second {
 	return sessions.Second((int64(c.connection.Since) - convert.AgeOf(m, c.opened).Microseconds()) / 1e6)
 }
 
-func (s *session) stored() (list []storedSession) {
+func (s *session) stored() []storedSession {
+	list, _ := s.storedWithReceived()
+	return list
+}
+
+// storedWithReceived returns the records of the session, and the result of storedReceived.
+func (s *session) storedWithReceived() (list, left []storedSession) {
 	c := s.client
 	c.server.gate.OnLoop(func(now time.Time) {
 		c.server.followRecords(now)
 		s.unmerged.clear()
 		list = c.server.storedSessions(c.hash)
+		left = s.storedReceived()
 	})
-	return list
+	return list, left
 }
 
 // decode decodes a session record, and converts its times to the connection's clock. It returns nil if the record is unreadable.
@@ -123,8 +130,9 @@ func (s *session) reserve() (release func(), err error) {
 func (s *session) open(l *packet.Login) (present bool, err error) {
 	c := s.client
 	var records []*sessions.Record
-	s.absorbed = s.stored()
-	for _, k := range s.absorbed {
+	stored, left := s.storedWithReceived()
+	s.absorbed = slices.Concat(stored, left)
+	for _, k := range stored {
 		if r := s.decode(k); r != nil && !l.Clean {
 			records = append(records, r)
 		}
@@ -136,6 +144,9 @@ func (s *session) open(l *packet.Login) (present bool, err error) {
 	s.claimForSite(r)
 	if err := c.openFeed(r); err != nil {
 		return false, err
+	}
+	if !l.Clean {
+		s.inheritReceived(stored, left)
 	}
 	s.save(c.ctx, gate.Urgently)
 	return r != nil, nil

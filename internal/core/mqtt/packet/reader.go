@@ -137,6 +137,9 @@ func (r *Reader) fill(size int) error {
 // Buffered reports whether bytes of the next packet are already in the buffer.
 func (r *Reader) Buffered() bool { return r.start < len(r.buffer) }
 
+// Unread returns the buffered bytes that follow the last packet. They are valid until the next Read.
+func (r *Reader) Unread() []byte { return r.buffer[r.start:] }
+
 // Peek blocks until at least one byte of the next packet is buffered. Any error comes from the stream.
 func (r *Reader) Peek() error {
 	if r.Buffered() {

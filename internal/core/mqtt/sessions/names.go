@@ -24,6 +24,9 @@ const (
 	Topics = "$hearsay/client/"
 	// OldTopics is the topic prefix in release 0.4.0, which has one record per session. HASH follows.
 	OldTopics = "$hearsay/session/"
+	// ReceivedTopics is the topic prefix of the packet IDs that a client's abandoned connections have
+	// left. HASH follows. The value is a Record with only ClientID, Since and Received.
+	ReceivedTopics = "$hearsay/received/"
 	// Tokens is the prefix of the presence name of every connected client.
 	Tokens = "mqtt/"
 )
