@@ -150,9 +150,8 @@ func (s *sender) send(m *node.Message, g grant, from *node.Feed) {
 	wanted := g.matches && s.accepts(m)
 	p.Payload = m.Text
 	var large *payload
-	if f := parts.ManifestIn(m.Headers); wanted && f.Count > 0 {
-		large = s.openPayload(m, f, g.qos, atStart)
-		wanted = large != nil
+	if wanted && convert.Header(m, parts.Header) != "" {
+		large, wanted = s.openPayload(m, g.qos, atStart)
 	}
 	if large != nil {
 		defer large.close()
@@ -213,20 +212,24 @@ func (s *sender) accepts(m *node.Message) bool {
 	return true
 }
 
-// openPayload opens the payload of a message that was published in parts. It returns nil if parts
-// are missing.
-func (s *sender) openPayload(m *node.Message, f parts.Manifest, qos byte, atStart bool) *payload {
+// openPayload opens the payload of a message that was published in parts. whole is false if parts
+// are missing. large is nil then, and also if the message has no valid manifest.
+func (s *sender) openPayload(m *node.Message, qos byte, atStart bool) (large *payload, whole bool) {
+	f := parts.ManifestIn(m.Headers)
+	if f.Count == 0 {
+		return nil, true
+	}
 	s.outbound.mu.Lock()
 	s.awaitRoom(qos) // Wait first, so that a client that does not acknowledge holds no payload.
 	s.outbound.mu.Unlock()
 	s.out.Flush(transport.WriteSize) // Flush first, because collecting the parts may take a while.
-	large := s.server.payloads.open(s.ctx, m, f, atStart)
+	large = s.server.payloads.open(s.ctx, m, f, atStart)
 	if large == nil && s.ctx.Err() == nil {
 		s.missed++
 		s.server.countLoss(readers.Losses{Missed: 1})
 		s.refused(refusal.New(refusal.CauseMissed, 0, "parts of a large message on %.64q are missing, so the client does not get it: publish it again", m.Topic))
 	}
-	return large
+	return large, large != nil
 }
 
 var errOverrun = refusal.New(refusal.CauseStalled, 0,

@@ -55,7 +55,8 @@ type upload struct {
 	memory *uploadMemory
 	client *client
 	state  *uploads.Upload // memory.mu guards what state points to.
-	packet *[]byte         // the whole packet; nil until it has arrived
+	pieces []*[]byte       // the bytes that have arrived while packet is nil
+	packet *[]byte         // the buffer for the whole packet
 }
 
 func (m *uploadMemory) begin(c *client, size, arrived int) *upload {
@@ -69,6 +70,7 @@ func (m *uploadMemory) begin(c *client, size, arrived int) *upload {
 // end frees the upload's memory. Nothing may access the packet afterward.
 func (u *upload) end() {
 	m := u.memory
+	u.freePieces()
 	if u.packet != nil {
 		m.packets.Put(u.packet)
 	}
@@ -80,25 +82,19 @@ func (u *upload) end() {
 	m.ended = make(chan struct{})
 }
 
-// gather reads the rest of the packet that begins with start, and returns the whole packet. It
-// reads into small pieces, so that a slow client holds only what it has sent.
-func (u *upload) gather(ctx context.Context, start []byte, size int) ([]byte, error) {
+// gather reads the rest of the packet that begins with start, and returns the whole packet. Until
+// it has the memory for all of it, it reads into small pieces.
+func (u *upload) gather(ctx context.Context, start []byte, size int) (whole []byte, err error) {
 	m := u.memory
-	var pieces []*[]byte
-	defer func() {
-		for _, piece := range pieces {
-			m.pieces.Put(piece)
-		}
-	}()
-	for missing := size - len(start); missing > 0; missing -= m.pieceSize {
-		if len(pieces) > 0 {
-			if err := u.awaitMemory(ctx); err != nil {
-				return nil, err
-			}
-		}
+	arrived := len(start)
+	for granted := m.pieceSize; arrived+granted < size; {
 		piece := m.pieces.Get().(*[]byte)
-		pieces = append(pieces, piece)
-		if err := u.fill((*piece)[:min(missing, m.pieceSize)]); err != nil {
+		u.pieces = append(u.pieces, piece)
+		if err := u.fill(*piece); err != nil {
+			return nil, err
+		}
+		arrived += m.pieceSize
+		if granted, err = u.awaitMemory(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -106,12 +102,19 @@ func (u *upload) gather(ctx context.Context, start []byte, size int) ([]byte, er
 	if u.packet == nil || len(*u.packet) < size || len(*u.packet) > 2*size {
 		u.packet = new(make([]byte, size+size/8)) // The next packet may be a little larger.
 	}
-	whole := (*u.packet)[:size:size]
-	copied := copy(whole, start)
-	for _, piece := range pieces {
-		copied += copy(whole[copied:], *piece)
+	whole = append((*u.packet)[:0:size], start...)
+	for _, piece := range u.pieces {
+		whole = append(whole, *piece...)
 	}
-	return whole, nil
+	u.freePieces()
+	return whole[:size], u.fill(whole[arrived:size])
+}
+
+func (u *upload) freePieces() {
+	for _, piece := range u.pieces {
+		u.memory.pieces.Put(piece)
+	}
+	u.pieces = nil
 }
 
 // fill reads len(b) bytes from the client, and measures how long they take.
@@ -134,27 +137,31 @@ func (u *upload) fill(b []byte) error {
 	return nil
 }
 
-// awaitMemory waits until the upload may have another piece.
-func (u *upload) awaitMemory(ctx context.Context) error {
+// awaitMemory waits until the upload may have another piece, or all that it lacks.
+func (u *upload) awaitMemory(ctx context.Context) (granted int, err error) {
+	if granted, _ = u.ask(false); granted > 0 {
+		return granted, nil
+	}
 	began := time.Now()
-	granted, _ := u.ask(false)
-	for !granted {
-		var ended <-chan struct{}
-		if granted, ended = u.ask(u.mayBeGone(began)); granted {
-			break
+	poll := time.NewTicker(uploadPoll)
+	defer poll.Stop()
+	for urgent := u.mayBeGone(began); ; {
+		granted, ended := u.ask(urgent)
+		if granted > 0 {
+			return granted, nil
 		}
 		select {
 		case <-ended:
-		case <-time.After(uploadPoll):
+		case <-poll.C:
+			urgent = u.mayBeGone(began)
 		case <-ctx.Done():
-			return context.Cause(ctx)
+			return 0, context.Cause(ctx)
 		}
 	}
-	return nil
 }
 
-// ask requests another piece. If that is not granted, ended is closed when memory becomes free.
-func (u *upload) ask(urgent bool) (granted bool, ended <-chan struct{}) {
+// ask requests more memory. If none is granted, ended is closed when memory becomes free.
+func (u *upload) ask(urgent bool) (granted int, ended <-chan struct{}) {
 	m := u.memory
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -1,7 +1,8 @@
 // Package uploads decides which of the large packets that clients are sending may use more memory.
 // The package is pure.
 //
-// An upload holds memory only for the bytes that have arrived. Two rules bound the total:
+// An upload gets its memory in pieces, as its bytes arrive. Only one that begins fast gets all at
+// once, if half of the limit then remains free. Two rules bound the total:
 //
 //   - An upload continues if it fits into half of the limit, together with the full sizes of the
 //     uploads that are ahead of it. So a burst is read a few packets at a time, oldest first. An
@@ -21,6 +22,8 @@ const (
 	Grace = 500 * time.Millisecond
 	// muchSlower is the factor in speed or in remaining time from which an upload is overtaken.
 	muchSlower = 4
+	// fastWithin is how long an upload may have kept the server waiting to get all its memory at once.
+	fastWithin = Grace / 10
 	// silentAfter is the pause from which an upload is evicted before those that make progress.
 	silentAfter = 2 * time.Second
 )
@@ -88,11 +91,12 @@ func (u *Upload) lagsBehind(now time.Time, perByte float64, missing int) bool {
 	return left > muchSlower*perByte*float64(min(missing, u.missing))
 }
 
-// Ask requests more memory for u. If it is not granted, the caller must ask again after an End,
-// and also as time passes. If evict is not nil, the caller must end that upload, which may be u.
+// Ask requests memory for u, which has filled what it has. It grants a piece of the given size, or
+// all that is missing, or nothing. In the last case, the caller must ask again after an End, and
+// also as time passes. If evict is not nil, the caller must end that upload, which may be u.
 //
 // urgent treats u as the fastest upload, whatever its speed was so far.
-func (q *Queue) Ask(now time.Time, u *Upload, bytes int, urgent bool) (granted bool, evict *Upload) {
+func (q *Queue) Ask(now time.Time, u *Upload, piece int, urgent bool) (granted int, evict *Upload) {
 	perByte, _ := u.speed.secondsPerByte(now)
 	if urgent {
 		perByte = 0
@@ -100,34 +104,38 @@ func (q *Queue) Ask(now time.Time, u *Upload, bytes int, urgent bool) (granted b
 	u.queued = !q.hasTurn(now, u, perByte)
 	switch {
 	case u.queued:
-		return false, nil
-	case q.held+bytes <= q.Limit:
-		u.held += bytes
-		q.held += bytes
-		return true, nil
-	case q.isAboutToFree(now, u):
-		return false, nil
+	case u.speed.total.waited < fastWithin && q.held+u.missing <= q.Limit/2:
+		granted = u.missing
+	case q.held+piece <= q.Limit:
+		granted = piece
+	case !q.isAboutToFree(now, u):
+		evict = q.worst(now)
+		evict.evicted = true
 	}
-	evict = q.worst(now)
-	evict.evicted = true
-	return false, evict
+	u.held += granted
+	q.held += granted
+	return granted, evict
 }
 
 // hasTurn reports whether u fits beside the uploads that are ahead of it.
 func (q *Queue) hasTurn(now time.Time, u *Upload, perByte float64) bool {
-	needed := u.size
+	needed := u.size           // by u and those that are ahead
+	besides := q.held - u.held // what the others hold
 	older := true
 	for _, other := range q.list {
 		older = older && other != u
 		// A complete packet waits for the node, and so would u.
 		if other.missing == 0 || older && !other.lagsBehind(now, perByte, u.missing) {
 			needed += other.size
+			besides -= other.held
 		}
 		if needed > q.Limit/2 {
 			return false
 		}
 	}
-	return true
+	// Rather let those that are ahead finish than evict one of the others. That applies only to the
+	// others' usual half and a little more, or a flood of them would be judged one at a time.
+	return needed == u.size || needed+min(besides, q.Limit*5/8) <= q.Limit
 }
 
 // isAboutToFree reports whether another upload will end soon, or at least before u would.

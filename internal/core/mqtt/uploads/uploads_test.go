@@ -2,6 +2,7 @@ package uploads
 
 import (
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 )
@@ -71,10 +72,10 @@ func (c *client) advance(q *Queue, now time.Time) (evict *Upload) {
 	for c.arrived < c.size {
 		if c.room == 0 {
 			granted, evict := q.Ask(now, c.upload, piece, false)
-			if !granted {
+			if granted == 0 {
 				return evict
 			}
-			c.room = piece
+			c.room = granted
 			c.upload.BeginRead(now)
 		}
 		n := min(available, c.room, c.size-c.arrived)
@@ -132,7 +133,13 @@ func TestAnUploadOvertakesMuchSlowerOnes(t *testing.T) {
 			{begins: 90 * time.Second, size: size, rate: 1 << 20},
 			{begins: 100 * time.Second, size: 70_000, rate: 40_000},
 		}
-		run(t, append(others, overtakers...))
+		burst := many(8, client{begins: 95 * time.Second, size: size, rate: 40 << 20})
+		run(t, slices.Concat(others, overtakers, burst))
+		for _, b := range burst {
+			if b.took == 0 || b.took > 5*time.Second {
+				t.Errorf("%s: an upload of a burst has taken %v", name, b.took)
+			}
+		}
 		for _, o := range overtakers {
 			alone := time.Duration(o.size) * time.Second / time.Duration(o.rate)
 			if o.took == 0 || o.took > alone+2*Grace { // It may wait for an upload that is about to end.
