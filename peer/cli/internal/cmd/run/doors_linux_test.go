@@ -249,8 +249,12 @@ func TestAVariableThatIsMeantAsALockStopsThePeer(t *testing.T) {
 		assert.Equal(t, exit.Failed, doctor.Wait(), name)
 		assert.Contains(t, doctor.Out.String(), "[open-unasked]", name)
 	}
+	once := []string{"send", "--once", "--interface", "lo", "--group", "none", "--timeout", "1ms", "hello"}
+	clitest.NewShell(t).With("HEARSAY_KEY="+clitest.NewKeyFile(t)).Refuses(exit.BadUsage, "PEER_KEY_FILE", once...)
+	clitest.NewShell(t).With("HEARSAY_KEY=receipt-17").Refuses(exit.Failed, "no other peer", once...)
+
 	sh := clitest.NewShell(t).With("PEER_KEY=s3cret", "PEER_MQTT_ACL_FILE=acl")
-	sh.Refuses(exit.BadUsage, "PEER_KEY_FILE", "send", "--once", "--interface", "lo", "--group", "none", "hello")
+	sh.Refuses(exit.BadUsage, "PEER_KEY_FILE", once...)
 	sh.StartPeer("ann", "--key-file", clitest.NewKeyFile(t)).WaitFor(`"PEER_KEY" is unknown, and is ignored`)
 }
 
