@@ -14,7 +14,7 @@ func (s *Server) withinPerimeter(next http.Handler) http.Handler {
 	admit := gateway.Open(s.node).AdmitClient
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		from, _ := netip.ParseAddrPort(r.RemoteAddr) // A client of the Unix socket has no address.
-		if why := admit(from.Addr()); why != nil {
+		if why := admit("an HTTP client", from.Addr()); why != nil {
 			f := doctor.RefusedOutsider("this client", from.Addr(), why)
 			fail(w, http.StatusForbidden, fmt.Sprintf("%s; the peer needs --key-file or --expect-open [%s]", f.Text, f.Cause))
 			return

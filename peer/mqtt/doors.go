@@ -2,6 +2,8 @@ package mqtt
 
 import (
 	"fmt"
+	"net"
+	"net/netip"
 
 	"hearsay/peer/internal/shell/gateway"
 	"hearsay/peer/node"
@@ -28,4 +30,32 @@ func (c *Config) closeOtherDoors(n *node.Node) error {
 		return fieldError(c.lock(), fmt.Errorf("%w; set node.Config.Keys, or node.Config.ExpectOpen if that is meant", err))
 	}
 	return core.Confine()
+}
+
+// withinPerimeter returns a listener that closes connections from addresses that the node does not
+// accept. With passwords or an ACL, those decide instead.
+func (s *Server) withinPerimeter(l net.Listener) net.Listener {
+	if s.cfg.lock() != "" {
+		return l
+	}
+	return perimeterListener{l, gateway.Open(s.gate.Node).AdmitClient}
+}
+
+type perimeterListener struct {
+	net.Listener
+	admit func(who string, from netip.Addr) error
+}
+
+func (l perimeterListener) Accept() (net.Conn, error) {
+	for {
+		conn, err := l.Listener.Accept()
+		if err != nil {
+			return nil, err
+		}
+		from, _ := netip.ParseAddrPort(conn.RemoteAddr().String()) // The address of a TCP connection always parses.
+		if l.admit("an MQTT client", from.Addr()) == nil {
+			return conn, nil
+		}
+		_ = conn.Close() // Nothing was written to it.
+	}
 }

@@ -52,7 +52,7 @@ func TestAnACLNeedsAMeshThatDoesNotBypassIt(t *testing.T) {
 				require.ErrorContains(t, err, "node.Config.ExpectOpen")
 				require.Equal(t, "ACL", bad.Field)
 			}
-			require.Equal(t, test.acceptsLAN, gateway.Open(n).AdmitClient(netip.MustParseAddr("10.9.0.2")) == nil)
+			require.Equal(t, test.acceptsLAN, gateway.Open(n).AdmitClient("a client", netip.MustParseAddr("10.9.0.2")) == nil)
 		})
 	}
 }

@@ -56,10 +56,11 @@ func (s *Server) acceptOn(l net.Listener, a transport.Address) {
 	switch {
 	case a.Loopback:
 	case s.cfg.Anonymous && s.cfg.ACL == "":
-		s.log.Warn("MQTT is open: anyone who can reach it can read and send all messages (--mqtt-passwords or --mqtt-acl closes it)", "addr", url)
+		s.log.Warn("MQTT is open: anyone who can reach it can read and send all messages (--mqtt-passwords or --mqtt-acl closes it, together with --key-file)", "addr", url)
 	case !a.Encrypted() && s.gate.Node.Keys() != nil:
 		s.log.Warn("MQTT is not encrypted, so the network can read passwords and messages of this keyed mesh: use tls:// or wss://", "addr", url)
 	}
+	l = s.withinPerimeter(l)
 	if a.Encrypted() {
 		certificate := func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return s.files.certificate.Load(), nil }
 		l = tls.NewListener(l, &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: certificate})

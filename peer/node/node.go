@@ -36,7 +36,7 @@ type Node struct {
 	cfg   Config       // with its defaults, and the node's name
 	shell *shell.Shell // the loop, the core and the operator's log, which all parts share
 
-	perimeter *perimeter.Perimeter // the addresses that may link and use the HTTP API
+	perimeter *perimeter.Perimeter // the addresses that may link, or be clients
 
 	links   *transport.Links   // the sockets
 	folder  *folder.Folder     // the data folder; nil without Config.Data
@@ -94,7 +94,7 @@ func Start(cfg Config) (*Node, error) {
 	n.links = transport.New(n.shell, cfg.transport(n.perimeter, n.folder.Brake(), renew), sockets, observer)
 	if cfg.Keys != nil {
 		n.links.LogKeys("this mesh has a key")
-	} else if !cfg.visitor() { // a sender would warn at each run, of what the peers have chosen
+	} else if !cfg.visitor() && !n.perimeter.Confined() { // a sender would warn at each run, of what the peers have chosen
 		report := cfg.Log.Warn
 		if cfg.ExpectOpen {
 			report = cfg.Log.Info

@@ -21,11 +21,11 @@ func (c *Config) perimeter() *perimeter.Perimeter {
 	return p
 }
 
-// admitClient returns an error if an HTTP client is outside the perimeter, and reports that client.
-func (n *Node) admitClient(from netip.Addr) error {
+// admitClient returns an error if a client is outside the perimeter, and reports that client.
+func (n *Node) admitClient(who string, from netip.Addr) error {
 	why := n.perimeter.Check(from)
 	if why != nil {
-		n.shell.Tell(func(now time.Time) { n.monitor.RefusedOutsider(now, "an HTTP client", from.Unmap(), why) })
+		n.shell.Tell(func(now time.Time) { n.monitor.RefusedOutsider(now, who, from.Unmap(), why) })
 	}
 	return why
 }

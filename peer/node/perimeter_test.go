@@ -64,7 +64,7 @@ func TestAnOpenNodeDoesNotDialAFarPeerOfItsNeighbor(t *testing.T) {
 		network := newMemNet(1)
 		join := []string{"10.0.0.1:49152"}
 		gateway := startAt(t, network, "10.0.0.1", Config{NoMulticast: true, ExpectOpen: true})
-		startAt(t, network, "198.51.100.2", Config{NoMulticast: true, Join: join})
+		far := startAt(t, network, "198.51.100.2", Config{NoMulticast: true, Join: join})
 		time.Sleep(time.Second)
 		till := startAt(t, network, "10.0.0.2", Config{NoMulticast: true, Join: join})
 		time.Sleep(time.Minute)
@@ -72,6 +72,9 @@ func TestAnOpenNodeDoesNotDialAFarPeerOfItsNeighbor(t *testing.T) {
 		status := statusOf(t, till)
 		assert.Len(t, status.Links, 1)
 		assert.NotZero(t, status.Faults.Turned[wire.ReasonOutside])
+		time.Sleep(3 * time.Minute)
+		assert.False(t, warnsOf(t, till, doctor.Outside), "the mesh is whole")
+		assert.False(t, warnsOf(t, far, doctor.Outside), "the mesh is whole")
 	})
 }
 

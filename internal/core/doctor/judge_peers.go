@@ -22,6 +22,9 @@ func (v *view) dials() (found []Finding) {
 		if p.Reason == wire.ReasonKey || p.Reason == wire.ReasonVersion || p.Large == No {
 			continue // other checks report these failures
 		}
+		if p.Reason == wire.ReasonOutside && p.By == ByReferral {
+			continue // it is in the mesh through the peer that has named it
+		}
 		// A peer that is known only by referral may be a guest that cannot be dialled, or may have just stopped.
 		found = append(found, p.explain(v.keyed()).warningIf(p.By == ByReferral))
 	}

@@ -3,6 +3,10 @@ package doctor
 import (
 	"errors"
 	"net/netip"
+	"slices"
+	"strings"
+
+	"hearsay/internal/core/wire"
 )
 
 // These are the reasons for which a peer without a key refuses an address. Their texts are the
@@ -22,30 +26,33 @@ const (
 func (d *Dial) ExplainOutside() Finding {
 	if d.Detail == "" {
 		return problem(Outside, "%s, but it has no key, and accepts no link from this machine's address", d.subject()).withRemedy(
-			"%s; to keep the mesh open, name this machine in that peer's --join, or start that peer with %s", keyEverywhere, expectOpen)
+			"%s; to keep the mesh open, add the address that its log shows to that peer's --join, or start that peer with %s", keyEverywhere, expectOpen)
 	}
 	return problem(Outside, "%s, but %s", d.subject(), d.Detail).withRemedy("%s", outsideRemedy(d.Detail))
 }
 
 // RefusedOutsider returns the finding for a connection that this peer has refused for its address.
-// who is a peer's name, or a description such as "an HTTP client".
+// who is a description, such as "an HTTP client".
 func RefusedOutsider(who string, from netip.Addr, why error) Finding {
 	return problem(Outside, "refused %s at %s: %v", who, from, why).withRemedy("%s", outsideRemedy(why.Error()))
 }
 
 func outsideRemedy(why string) string {
-	remedy := "nothing, if it is a stranger; otherwise " + keyEverywhere
-	if why == ErrBeyondLAN.Error() {
-		remedy += ", or name its machine in --join"
+	other := ", or name that address in --join"
+	if why == ErrBeyondLoopback.Error() {
+		other = "; to run alone, use --interface lo"
 	}
-	return remedy + "; " + expectOpen + " lets everyone in"
+	return "if it belongs to this mesh, " + keyEverywhere + other + "; " + expectOpen + " lets everyone in"
 }
 
-// outsiders returns the running peer's warning about an address that it has refused. It is not a
-// problem, because the refused party may be a stranger.
+// outsiders returns the running peer's warning about a refused address, unless the doctor's own dial
+// has the same result. It is not a problem, because the refused party may be a stranger.
 func (v *view) outsiders() (found []Finding) {
 	for _, d := range v.Outsiders {
-		found = append(found, warning(Outside, "the running peer reports: %s", d.Text).withRemedy("%s", d.Remedy))
+		isSame := func(p Peer) bool { return p.Reason == wire.ReasonOutside && strings.Contains(d.Text, p.Addr.String()) }
+		if !slices.ContainsFunc(v.failed, isSame) {
+			found = append(found, warning(Outside, "the running peer reports: %s", d.Text).withRemedy("%s", d.Remedy))
+		}
 	}
 	return found
 }

@@ -1,7 +1,7 @@
 // Package perimeter decides from which addresses a peer without a key may be used. A peer with a
 // key needs no such rule, because each link and each HTTP client proves that it has the key.
 //
-// A [Perimeter] checks the addresses of links and of HTTP clients while the peer runs. [Doors]
+// A [Perimeter] checks the addresses of links and of clients while the peer runs. [Doors]
 // checks at the start that MQTT's passwords and ACL are not bypassed by a door that is open.
 package perimeter
 
@@ -36,7 +36,7 @@ type Perimeter struct {
 	confined atomic.Bool // only loopback is accepted
 
 	mu          sync.Mutex
-	joined      []netip.Addr // the addresses that --join names
+	joined      []netip.Prefix // the addresses that --join names
 	subnets     []netip.Prefix
 	subnetsAt   time.Time
 	listSubnets func() []netip.Prefix
@@ -56,6 +56,9 @@ func (p *Perimeter) Confine() {
 		p.confined.Store(true)
 	}
 }
+
+// Confined reports whether the perimeter is loopback.
+func (p *Perimeter) Confined() bool { return p != nil && p.confined.Load() }
 
 // Check returns nil if the peer accepts addr. Otherwise it returns [doctor.ErrBeyondLAN] or
 // [doctor.ErrBeyondLoopback].
@@ -78,23 +81,24 @@ func (p *Perimeter) Check(addr netip.Addr) error {
 func (p *Perimeter) isKnown(addr netip.Addr) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if slices.Contains(p.joined, addr) {
+	hasAddr := func(known netip.Prefix) bool { return widen(known).Contains(addr) }
+	if slices.ContainsFunc(p.joined, hasAddr) {
 		return true
 	}
 	if time.Since(p.subnetsAt) >= subnetsFor {
 		p.subnets = p.listSubnets()
 		p.subnetsAt = time.Now()
 	}
-	return slices.ContainsFunc(p.subnets, func(own netip.Prefix) bool { return lanOf(own).Contains(addr) })
+	return slices.ContainsFunc(p.subnets, hasAddr)
 }
 
-// lanOf returns the subnet of one of this machine's addresses. DHCPv6 assigns an address without
-// its subnet, as a /128.
-func lanOf(own netip.Prefix) netip.Prefix {
-	if own.Addr().Is6() && own.IsSingleIP() {
-		return netip.PrefixFrom(own.Addr(), lanBits)
+// widen turns a single IPv6 address into its /64. DHCPv6 assigns an address without its subnet, and
+// a host with privacy extensions (RFC 8981) dials from other addresses than the one in its name.
+func widen(p netip.Prefix) netip.Prefix {
+	if p.Addr().Is6() && p.IsSingleIP() {
+		return netip.PrefixFrom(p.Addr(), lanBits)
 	}
-	return own
+	return p
 }
 
 // Joined records the addresses to which --join has resolved. If a lookup has failed, complete is
@@ -109,8 +113,9 @@ func (p *Perimeter) Joined(addrs []netip.AddrPort, complete bool) {
 		p.joined = nil
 	}
 	for _, at := range addrs {
-		if addr := at.Addr().Unmap().WithZone(""); !slices.Contains(p.joined, addr) {
-			p.joined = append(p.joined, addr)
+		addr := at.Addr().Unmap()
+		if host := netip.PrefixFrom(addr, addr.BitLen()); !slices.Contains(p.joined, host) {
+			p.joined = append(p.joined, host)
 		}
 	}
 	p.joined = p.joined[max(0, len(p.joined)-maxJoined):]

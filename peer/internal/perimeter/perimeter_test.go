@@ -52,6 +52,13 @@ func TestAJoinedAddressCountsUntilALookupOmitsIt(t *testing.T) {
 	assert.True(t, accepts(p, "198.51.100.3"))
 }
 
+func TestAJoinedIPv6HostMayDialFromATemporaryAddress(t *testing.T) {
+	p := onMachine()
+	p.Joined([]netip.AddrPort{netip.MustParseAddrPort("[2001:db8:1::2]:49152")}, true)
+	assert.True(t, accepts(p, "2001:db8:1:0:9c1f:4e2:77aa:10b3"))
+	assert.False(t, accepts(p, "2001:db8:1:1::2"))
+}
+
 func TestANewSubnetOfTheMachineCountsSoon(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := onMachine()

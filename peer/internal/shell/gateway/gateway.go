@@ -56,8 +56,9 @@ type Core struct {
 	// SetBytes is the value of --retain-bytes if that flag was given. Otherwise it is the default for a peer without a data
 	// folder.
 	SetBytes int64
-	// AdmitClient returns an error if an HTTP client's address is outside the node's perimeter.
-	AdmitClient func(netip.Addr) error
+	// AdmitClient returns an error if a client's address is outside the node's perimeter. who
+	// describes the client for the node's warning.
+	AdmitClient func(who string, from netip.Addr) error
 	// CheckDoors returns an error if the node's links would bypass MQTT's passwords or ACL.
 	CheckDoors func() error
 	// Confine narrows the node's perimeter to loopback, unless it has a key or expects to be open.

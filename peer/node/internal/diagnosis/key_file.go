@@ -18,7 +18,7 @@ func (m *Monitor) KeyFileUnusable(why error) {
 	}
 	text := why.Error()
 	if before := m.keyFileErr.Swap(&text); before == nil || *before != text {
-		m.shell.Log.Error("the key file cannot be used; this peer keeps the keys that it has",
+		m.shell.Log.Error("the key file cannot be used; this peer takes no new key from it",
 			"cause", string(doctor.KeyFile), "err", why, "keys", m.cfg.Keys.Fingerprints())
 	}
 }
@@ -31,7 +31,7 @@ func (m *Monitor) keyFileWarning() (w Warning, found bool) {
 	held := strings.Join(m.cfg.Keys.Fingerprints(), ", ")
 	return Warning{
 		Cause:  string(doctor.KeyFile),
-		Text:   fmt.Sprintf("the key file cannot be used, so this peer still accepts %s, and no new key: %s", held, *why),
-		Remedy: "repair the file, or a rotation does not take effect, and the peer cannot start again",
+		Text:   fmt.Sprintf("the key file cannot be used, so this peer takes no new key, and accepts %s: %s", held, *why),
+		Remedy: "repair the file before the peer restarts, and rotate the key if others have read it",
 	}, true
 }

@@ -25,16 +25,31 @@ func (m *Monitor) HeardOutsider(now time.Time, name string, addr netip.AddrPort,
 	m.noteDial(now, doctor.Dial{Name: name, Addr: addr, By: doctor.ByAnnouncement, Reason: wire.ReasonOutside, Detail: why.Error()})
 }
 
+// RefusedHello records a peer that has dialled from outside this peer's perimeter. If it has our
+// root, it is in the mesh through a peer that accepts it, so nothing is wrong.
+func (m *Monitor) RefusedHello(now time.Time, hello *wire.Hello, from netip.Addr, why error) {
+	if why == doctor.ErrBeyondLAN && hello.Root == m.shell.Mesh.Status(now).Self.Root {
+		return
+	}
+	who := "the peer " + hello.Name
+	if hello.Name == doctor.Caller {
+		who = "a run of the doctor"
+	}
+	m.RefusedOutsider(now, who, from, why)
+}
+
 // RefusedOutsider records a connection from outside this peer's perimeter.
 func (m *Monitor) RefusedOutsider(now time.Time, who string, from netip.Addr, why error) {
 	m.noteOutside(now, from, doctor.RefusedOutsider(who, from, why))
 }
 
 // noteDial records the result of a dial. A refusal for an address is reported even while this peer
-// has other links, because it may split the mesh permanently.
+// has other links, because it may split the mesh permanently. That does not hold for a peer that
+// a neighbor has named, since the neighbor reaches it.
 func (m *Monitor) noteDial(now time.Time, d doctor.Dial) {
 	m.solitude.Dialled(now, d)
-	if d.Reason == wire.ReasonOutside {
+	foundItself := d.By == doctor.ByJoin || d.By == doctor.ByAnnouncement
+	if d.Reason == wire.ReasonOutside && foundItself {
 		m.noteOutside(now, d.Addr.Addr(), d.ExplainOutside())
 	}
 }

@@ -77,8 +77,8 @@ type Observer interface {
 	MetOtherKey(addr netip.AddrPort)
 	// HeardOutsider is called for an announcement from outside the perimeter.
 	HeardOutsider(now time.Time, name string, addr netip.AddrPort, why error)
-	// RefusedOutsider is called for a HELLO from outside the perimeter.
-	RefusedOutsider(now time.Time, name string, from netip.Addr, why error)
+	// RefusedHello is called for a HELLO from outside the perimeter.
+	RefusedHello(now time.Time, hello *wire.Hello, from netip.Addr, why error)
 	// KeyFileUnusable reports why the key file cannot be used, or nil if it can be used again. It
 	// runs outside the event loop.
 	KeyFileUnusable(why error)

@@ -22,7 +22,7 @@ func (l *Links) refuseOutsider(now time.Time, c *conn, frames []byte) {
 	}
 	var f wire.Frame
 	if used, err := wire.Decode(frames, &f); used > 0 && err == nil && f.Verb == wire.VerbHello {
-		l.observer.RefusedOutsider(now, f.Control.(*wire.Hello).Name, remoteOf(c.net).Addr(), c.outside)
+		l.observer.RefusedHello(now, f.Control.(*wire.Hello), remoteOf(c.net).Addr(), c.outside)
 	}
 	l.shell.Mesh.Break(now, c.id, wire.ReasonOutside)
 }
