@@ -145,7 +145,7 @@ var sendPage = usage.Page{
 		{Title: "Standard input", Flags: "lines raw import"},
 		{Title: "Delivery", Flags: "copies id transient"},
 		{Title: "Output", Flags: "json jaeger title"},
-		{Title: "Without a peer on this machine", Flags: "once timeout name join interface group"},
+		{Title: "Without a peer on this machine", Flags: "once timeout name join interface group expect-open"},
 	},
 }
 

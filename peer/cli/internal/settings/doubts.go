@@ -32,7 +32,7 @@ var kindSuffix = lazy.Regexp(`_?(DIR|DIRECTORY|FOLDER|PATH|FILE|ADDR|ADDRESS)$`)
 // probably means --join.
 var synonyms = map[string]string{
 	"RETENTION": "retain", "RETENTION_BYTES": "retain-bytes", "RETAIN_SIZE": "retain-bytes", "MAX_BYTES": "retain-bytes", "MAX_AGE": "retain",
-	"SEEDS": "join", "PEERS": "join", "STORE": "data", "STORAGE": "data", "STATE_DIR": "data", "KEY": "key-file",
+	"SEEDS": "join", "PEERS": "join", "STORE": "data", "STORAGE": "data", "STATE_DIR": "data", "KEY": "key-file", "MESH_KEY": "key-file",
 }
 
 // UnusedVariables returns a warning for each environment variable that looks like a setting of this

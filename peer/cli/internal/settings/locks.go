@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 
 	"github.com/alecthomas/kong"
 
@@ -21,27 +22,28 @@ func (s *Loaded) CheckLocks(k *kong.Context, unset []string) error {
 	}
 	for _, found := range s.slips(k.Model) {
 		isMeant := func(flag string) bool { return cmdflag.EnvOf(flag) == found.meant }
-		if !slices.ContainsFunc(unset, isMeant) || isMessageKey(found.name) {
+		if !slices.ContainsFunc(unset, isMeant) || isMeant("key-file") && isOtherKey(found.name) {
 			continue
 		}
-		remedy := "rename it to " + found.meant
-		if isMeant("key-file") {
-			remedy = "put the key into a file, and name that file in " + found.meant
+		where := ""
+		if slices.Contains(s.names, found.name) {
+			where = " in " + s.File
 		}
-		return exit.UsageError{Err: fmt.Errorf("the variable %q is not a setting, so this peer would run without that protection; "+
-			"%s, or unset the variable if the peer needs none", found.name, remedy)}
+		return exit.UsageError{Err: fmt.Errorf("the variable %q%s is not a setting, so this peer would run without that protection; "+
+			"name the file in %s instead, or unset the variable if the peer needs none", found.name, where, found.meant)}
 	}
 	return nil
 }
 
-// isMessageKey reports whether a variable has a message's idempotency key, as it does for a handler
-// that is run by hand. The same name is a slip if its value is a mesh key, or names a file.
-func isMessageKey(name string) bool {
-	if name != programPrefix+"KEY" {
+// isOtherKey reports whether a variable has some key that is not the mesh's. A settings file may
+// have KEY for the command of --exec, and HEARSAY_KEY is also a message's idempotency key. So
+// such a name counts only if its value is a mesh key, or a key file.
+func isOtherKey(name string) bool {
+	if _, ours := settingWord(name, false); ours && name != programPrefix+"KEY" {
 		return false
 	}
-	value := os.Getenv(name)
+	value := strings.TrimSpace(os.Getenv(name))
 	_, notKey := keys.Parse(value)
-	_, notFile := os.Stat(value)
-	return notKey != nil && notFile != nil
+	_, notKeyFile := keys.ReadFile(value)
+	return notKey != nil && notKeyFile != nil
 }

@@ -13,7 +13,7 @@ func (c *Cmd) UnsetLocks() (flags []string) {
 		return nil // The lab chooses its peers' settings, and their environment is not meant for them.
 	}
 	if c.KeyFile == nil {
-		flags = append(flags, "key-file", "require-key")
+		flags = append(flags, "key-file")
 	}
 	mqtt := c.MQTTConfig()
 	if mqtt != nil && mqtt.Passwords == "" {
@@ -50,7 +50,7 @@ func (c *Cmd) CheckDoors(listen string) error {
 	}
 	if err := doors.CheckBeside(perimeter.New(c.KeyFile != nil, c.ExpectOpen)); err != nil {
 		return cmdflag.Error(c.MQTTLock(), fmt.Errorf("%w; give all peers a key from `hearsay keygen` with --key-file (PEER_KEY_FILE), "+
-			"or allow that with --expect-open (PEER_EXPECT_OPEN=true)", err))
+			"or keep all but MQTT on loopback, as with --interface lo; --expect-open (PEER_EXPECT_OPEN=true) lets everyone in, from any address", err))
 	}
 	return nil
 }

@@ -165,8 +165,8 @@ func (s site) try(t *testing.T, files siteFiles, at ports) {
 		inReach := !s.key && (s.expectOpen || from == guestAddr)
 		assert.Equal(t, inReach && s.links == "lan", linksAreOpen(from, at.links), "links from %s at %+v", from, s)
 		assert.Equal(t, inReach && s.httpOnLAN, httpIsOpen(from, at.http), "HTTP from %s at %+v", from, s)
+		assert.Equal(t, (inReach || s.key) && s.mqtt == "anonymous", mqttIsOpen(from, at.mqtt), "MQTT from %s at %+v", from, s)
 	}
-	assert.Equal(t, s.mqtt == "anonymous", mqttIsOpen(guestAddr, at.mqtt), "MQTT at %+v", s)
 	for _, name := range []string{"socket", "data"} {
 		info, err := os.Stat(filepath.Join(dir, name))
 		require.NoError(t, err)
@@ -237,7 +237,7 @@ func TestAVariableThatIsMeantAsALockStopsThePeer(t *testing.T) {
 	mqtt := []string{"--mqtt", "127.0.0.1:0"}
 	for name, flags := range map[string][]string{
 		"PEER_KEY": nil, "PEER_KEYS": nil, "PEER_KEY_PATH": nil, "PEER_KEYFILE": {"--expect-open"}, "HEARSAY_KEY_FILE": nil,
-		"PEER_REQUIRE_KEYS": nil, "PEER_MQTT_ACL_FILE": mqtt, "PEER_MQTT_PASSWORD_FILE": mqtt,
+		"PEER_MESH_KEY_FILE": nil, "PEER_MQTT_ACL_FILE": mqtt, "PEER_MQTT_PASSWORD_FILE": mqtt,
 	} {
 		sh := clitest.NewShell(t).With(name + "=s3cret")
 		peer := sh.PreparePeer("ann", flags...).Start()
@@ -252,6 +252,12 @@ func TestAVariableThatIsMeantAsALockStopsThePeer(t *testing.T) {
 	once := []string{"send", "--once", "--interface", "lo", "--group", "none", "--timeout", "1ms", "hello"}
 	clitest.NewShell(t).With("HEARSAY_KEY="+clitest.NewKeyFile(t)).Refuses(exit.BadUsage, "PEER_KEY_FILE", once...)
 	clitest.NewShell(t).With("HEARSAY_KEY=receipt-17").Refuses(exit.Failed, "no other peer", once...)
+
+	envFile := filepath.Join(t.TempDir(), "env")
+	for value, code := range map[string]int{"/etc/tls.key": exit.Failed, clitest.NewKeyFile(t): exit.BadUsage} {
+		require.NoError(t, os.WriteFile(envFile, []byte("KEY_FILE="+value), 0o600))
+		clitest.NewShell(t).Refuses(code, `"KEY_FILE" in `+envFile, append([]string{"--env-file", envFile}, once...)...)
+	}
 
 	sh := clitest.NewShell(t).With("PEER_KEY=s3cret", "PEER_MQTT_ACL_FILE=acl")
 	sh.Refuses(exit.BadUsage, "PEER_KEY_FILE", once...)
@@ -288,6 +294,9 @@ func TestBothEndsExplainWhyAFarPeerIsRefused(t *testing.T) {
 		assert.Contains(t, doctor.Out.String(), end.says)
 		assert.NotContains(t, end.peer.Errs.String(), "link up")
 	}
+
+	once := []string{"send", "--once", "--group", "none", "--join", ownAddr + ":50000", "--timeout", "2s", "hello"}
+	farShell.ComesToSay(t, exit.Failed, "accepts no link from this machine's address", once...)
 
 	hub.End(os.Kill)
 	hubShell.Start(append(hubFlags, "--join", farAddr+":65000")...).WaitFor("link up")

@@ -43,7 +43,7 @@ type Cmd struct {
 	Join        []string          `help:"Addresses or DNS names of seed peers. The peer resolves the names repeatedly while it runs." placeholder:"HOST"`
 	KeyFile     *string           `help:"File with the keys of the mesh. Only peers that have one of these keys can join, and links are encrypted. Without it the mesh is open to the local networks." placeholder:"FILE"`
 	RequireKey  bool              `help:"Refuse to start without a key."`
-	ExpectOpen  bool              `help:"Run without a key on purpose: accept links and HTTP clients from any address, start even if MQTT has passwords or an ACL, and do not warn that the mesh is open."`
+	ExpectOpen  bool              `help:"Run without a key on purpose: accept links and clients from any address, start even if MQTT has passwords or an ACL, and do not warn that the mesh is open."`
 	Links       int               `default:"3" help:"How many links (connections to other peers) this peer opens, from 1 to 255."`
 	Serve       int               `default:"6" help:"How many links this peer accepts from other peers: at least --links, and at most 255."`
 	HTTP        string            `name:"http" default:"127.0.0.1:0" help:"TCP address of the HTTP API. The value none serves the API only on the Unix socket. Default: ${default}, which selects a free port and logs it." placeholder:"ADDR"`

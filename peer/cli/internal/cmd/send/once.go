@@ -23,11 +23,12 @@ import (
 
 // joining is what a peer needs to know that joins a mesh for one message.
 type joining struct {
-	Name      string        `help:"With --once: the publisher's name. Default: the host's name." placeholder:"NAME"`
-	Group     string        `default:"239.255.77.77:49152" help:"With --once: the multicast group, or none. Default: ${default}." placeholder:"ADDR"`
-	Interface []string      `help:"With --once: network interfaces for multicast (lo for this machine only). Default: all." placeholder:"NAME"`
-	Join      []string      `help:"With --once: addresses or DNS names of peers." placeholder:"HOST"`
-	Within    time.Duration `name:"timeout" aliases:"within" env:"PEER_WITHIN" default:"10s" help:"With --once: how long to look for a peer on the network, and then to wait until it acknowledges the messages. Default: ${default}." placeholder:"DURATION"`
+	Name       string        `help:"With --once: the publisher's name. Default: the host's name." placeholder:"NAME"`
+	Group      string        `default:"239.255.77.77:49152" help:"With --once: the multicast group, or none. Default: ${default}." placeholder:"ADDR"`
+	Interface  []string      `help:"With --once: network interfaces for multicast (lo for this machine only). Default: all." placeholder:"NAME"`
+	Join       []string      `help:"With --once: addresses or DNS names of peers." placeholder:"HOST"`
+	ExpectOpen bool          `help:"With --once and without a key: also link with peers beyond the local networks that --join does not name."`
+	Within     time.Duration `name:"timeout" aliases:"within" env:"PEER_WITHIN" default:"10s" help:"With --once: how long to look for a peer on the network, and then to wait until it acknowledges the messages. Default: ${default}." placeholder:"DURATION"`
 }
 
 // UnsetLocks returns the flags that would restrict who receives the message, and are not set.
@@ -46,7 +47,7 @@ func (j *joining) join(trace context.Context, keyFile *string, keep bool, copies
 	log := slog.New(slog.NewTextHandler(s.Err, &slog.HandlerOptions{Level: slog.LevelWarn, ReplaceAttr: progname.ReplaceInLog(s.Program)}))
 	host, _ := os.Hostname() // without one it is called peer
 	name := cmp.Or(j.Name, wire.SanitizeName(host))
-	cfg := node.Config{Name: name, Interfaces: j.Interface, Join: j.Join, SendOnly: !keep, ShortLived: keep, Log: log}
+	cfg := node.Config{Name: name, Interfaces: j.Interface, Join: j.Join, SendOnly: !keep, ShortLived: keep, ExpectOpen: j.ExpectOpen, Log: log}
 	if copies != 0 {
 		// Each message waits for its own number of copies, which overrides the other peer's default.
 		cfg.Copies = node.Unsynced
