@@ -32,13 +32,13 @@ func encoded(p *packet.Packet) []byte { return packet.Append(nil, p, packet.V5) 
 
 // trickle sends a burst, and then 2 kB each second. It ends at the first error.
 func trickle(conn net.Conn, data []byte, burst int) {
-	for step := burst; len(data) > 0; step = 2000 {
+	for step := burst; len(data) > 0; step = 400 {
 		n, err := conn.Write(data[:min(step, len(data))])
 		if err != nil {
 			return
 		}
 		data = data[n:]
-		time.Sleep(time.Second)
+		time.Sleep(time.Second / 5)
 	}
 }
 
@@ -113,10 +113,12 @@ func TestAClientThatWaitsForMemoryIsWatched(t *testing.T) {
 				hub := p.connect("hub")
 				hub.subscribe(1, "state")
 				for i := range 4 {
-					go trickle(p.connect(fmt.Sprint("camera-", i)).conn, data, 2000)
+					go trickle(p.connect(fmt.Sprint("camera-", i)).conn, data, 400)
 				}
+				time.Sleep(5 * time.Second)
 				d := p.connect("last", keepAlive(10), withWill("state"))
-				trickle(d.conn, data[:64<<10], 2000) // The server has now used up the client's own memory.
+				go trickle(d.conn, data[:70_000], 400) // That is a little more than the client's own memory.
+				time.Sleep(35 * time.Second)
 				if closes {
 					d.drop()
 				}

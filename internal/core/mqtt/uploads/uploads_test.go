@@ -155,11 +155,11 @@ func TestAnUploadOvertakesMuchSlowerOnes(t *testing.T) {
 }
 
 func TestEachUploadOfAnyMixArrivesOrIsEvicted(t *testing.T) {
-	for seed := range uint64(10) {
+	for seed := range uint64(5) {
 		random := rand.New(rand.NewPCG(seed, 0))
-		clients := many(40, client{})
+		clients := many(120, client{})
 		for _, c := range clients {
-			c.begins = time.Duration(random.IntN(30)) * time.Second
+			c.begins = time.Duration(random.IntN(5)) * time.Second
 			c.size = 2*piece + random.IntN(size-2*piece)
 			c.rate = 100_000 << random.IntN(10)
 			c.burst = random.IntN(c.size)
