@@ -146,7 +146,7 @@ func TestAFastBatchEvictsSlowOnes(t *testing.T) {
 		wantWithin(t, 0, "a later batch", fast)
 		slow.Wait()
 		synctest.Wait()
-		if got := accepted.Load(); got < 20 || got == slowCount {
+		if got := accepted.Load(); got < 12 || got == slowCount {
 			t.Errorf("%d slow batches were accepted", got)
 		}
 		if got, want := p.server.sender.Published(), 512*(accepted.Load()+2); got != want {

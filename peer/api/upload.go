@@ -13,7 +13,7 @@ import (
 const (
 	// maxUploadMemory limits the bytes of batches and imports that have arrived at one server, and
 	// are not published yet. See memory for what happens at the limit.
-	maxUploadMemory = 24 * MaxBatchBytes
+	maxUploadMemory = 16 * MaxBatchBytes
 	// pieceBytes is the unit in which an upload takes and frees memory.
 	pieceBytes = 32 << 10
 	// ownBytes is what each upload may hold regardless of that limit, as a single message may.
