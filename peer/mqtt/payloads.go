@@ -20,9 +20,19 @@ const (
 	// maxPayloadCopies limits the copies of the large payloads that clients are receiving. It is
 	// raised to hold two packets of the maximum size.
 	maxPayloadCopies = 32 << 20
+	// maxCopiesWithDisk replaces that limit at a peer with a data folder. Its log keeps the parts for
+	// much longer, so a copy mostly saves reads for a payload that many clients get.
+	maxCopiesWithDisk = 8 << 20
 	// slowAfter is how long a delivery may take before a new one can take the room of its copy.
 	slowAfter = time.Second
 )
+
+func copyLimit(g *gate.Gate) int {
+	if g.Node.Saves() {
+		return maxCopiesWithDisk
+	}
+	return max(maxPayloadCopies, 2*g.MaxPacket)
+}
 
 // payloadStore opens the payloads that were published in parts.
 type payloadStore struct {
@@ -33,6 +43,10 @@ type payloadStore struct {
 	mu     sync.Mutex
 	copied []*payload // the payloads that have room for a copy, oldest first
 	used   int        // the sum of their rooms
+
+	// searching has the payloads without a copy whose parts are being searched. A search reads the
+	// whole payload, so the clients that ask meanwhile share it.
+	searching []*payload
 }
 
 // payload is a large payload that is being sent. All clients that get it share its copy.
@@ -70,6 +84,7 @@ func (ps *payloadStore) find(m *node.Message, f parts.Manifest) *payload {
 		}
 		ps.mu.Lock()
 		p.texts = texts
+		ps.searching = slices.DeleteFunc(ps.searching, func(other *payload) bool { return other == p })
 		if texts == nil {
 			ps.dropCopy(p)
 		}
@@ -84,11 +99,11 @@ func (ps *payloadStore) find(m *node.Message, f parts.Manifest) *payload {
 	return p
 }
 
-// enter adds a user to the payload's copy, or to a new payload if there is none.
+// enter adds a user to the payload's copy or search, or to a new payload if there is none.
 func (ps *payloadStore) enter(id string, f parts.Manifest) (p *payload, isNew, hasRoom bool) {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
-	for _, p := range ps.copied {
+	for _, p := range slices.Concat(ps.copied, ps.searching) {
 		if p.id == id && p.manifest == f {
 			p.users++
 			p.opened = time.Now()
@@ -103,6 +118,7 @@ func (ps *payloadStore) enter(id string, f parts.Manifest) (p *payload, isNew, h
 		}
 	}
 	if ps.used+p.room() > ps.limit {
+		ps.searching = append(ps.searching, p)
 		return p, true, false
 	}
 	ps.used += p.room()

@@ -197,3 +197,14 @@ func TestAValueWaitsForAPartThatArrivesAfterIt(t *testing.T) {
 		}
 	})
 }
+
+func TestClientsShareTheSearchForAPayloadThatHasNoRoomForACopy(t *testing.T) {
+	var store payloadStore
+	manifest := parts.Manifest{Count: 64}
+	first, _, hasRoom := store.enter("picture", manifest)
+	second, searchesAgain, _ := store.enter("picture", manifest)
+	other, _, _ := store.enter("another picture", manifest)
+	if hasRoom || searchesAgain || second != first || other == first {
+		t.Errorf("the payload has room: %t, and its second client searches again: %t", hasRoom, searchesAgain)
+	}
+}

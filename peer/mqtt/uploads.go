@@ -18,7 +18,7 @@ const (
 	largePacket  = 64 << 10
 	// maxConnectMemory and maxUploadMemory limit the large packets that all clients are sending,
 	// before and after the login. Package uploads says what happens at the limit. maxUploadMemory
-	// is raised to hold four packets of the maximum size.
+	// is raised to hold two packets of the maximum size.
 	maxConnectMemory = 8 << 20
 	maxUploadMemory  = 32 << 20
 	// uploadPoll is how often an upload that waits for memory checks its client and the others.
