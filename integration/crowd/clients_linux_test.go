@@ -2,6 +2,7 @@ package crowd
 
 import (
 	"bufio"
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -26,6 +28,15 @@ const (
 // patience is how long a client waits for all that it expects.
 const patience = 8 * time.Minute
 
+const batchLines = 4096
+
+var (
+	// fullBatch is the largest body of a batch.
+	fullBatch = bytes.Repeat([]byte(strings.Repeat(".", 255)+"\n"), batchLines)
+	// picture has 4 MiB. Its pattern shows a part that is out of place.
+	picture = bytes.Repeat([]byte("0123456789a"), 1<<20)[:4<<20]
+)
+
 // crowd is the clients that return after the restart.
 type crowd struct {
 	t      *testing.T
@@ -34,6 +45,9 @@ type crowd struct {
 	connecting sync.WaitGroup // the clients that have yet to make their request
 	reading    sync.WaitGroup // the clients that have yet to finish their work
 	reported   sync.Once
+
+	hurry    chan struct{} // each token lets one slow upload finish
+	refusals atomic.Int64  // how often the peer has refused an upload
 
 	mu    sync.Mutex
 	conns []net.Conn
@@ -112,25 +126,12 @@ func (c *crowd) pausedReader(from, request string) behavior {
 }
 
 // batchSender sends a full batch. It repeats one that is refused, as the response asks.
-func (c *crowd) batchSender(_ int, connected func()) (err error) {
+func (c *crowd) batchSender(_ int, connected func()) error {
 	connected()
-	batch := strings.Repeat(strings.Repeat(".", 255)+"\n", 4096)
-	for range 10 {
-		_, err = request("POST", apiAddr, "/publish/lines?topic=readings", strings.NewReader(batch))
-		if err == nil || !strings.Contains(err.Error(), "no line of this batch was published") {
-			break
-		}
-	}
-	return err
+	return c.untilAccepted(func() (bool, error) { return sendBatch(bytes.NewReader(fullBatch)) })
 }
 
-func (c *crowd) scraper(int, func()) error {
-	if _, err := request("GET", metricsAddr, "/metrics", nil); err != nil {
-		return err
-	}
-	_, err := request("GET", apiAddr, "/status", nil)
-	return err
-}
+func (c *crowd) scraper(int, func()) error { return scrape(0) }
 
 type message struct{ Topic, Text string }
 
@@ -181,12 +182,7 @@ func (c *crowd) fastStream(_ int, connected func()) error {
 
 func (c *crowd) fastList(_ int, connected func()) error {
 	connected()
-	body, err := request("GET", apiAddr, "/values?topic=v/%23", nil)
-	var list []message
-	if err := cmp.Or(err, json.Unmarshal(body, &list)); err != nil || len(list) != valueCount {
-		return fmt.Errorf("GET /values has %d values: %v", len(list), err)
-	}
-	return nil
+	return listValues("v/%23", valueCount)
 }
 
 func (c *crowd) fastPanel(number int, connected func()) error {
@@ -202,6 +198,7 @@ func (c *crowd) fastPanel(number int, connected func()) error {
 	return newReplica().follow(d.receive)
 }
 
+// camera sends two frames, each for one of the slow viewers.
 func (c *crowd) camera(number int, connected func()) error {
 	d, err := dialMQTT(staying, fmt.Sprint("camera-", number), false)
 	if err != nil {
@@ -209,7 +206,17 @@ func (c *crowd) camera(number int, connected func()) error {
 	}
 	c.keep(d)
 	connected()
-	return d.publish("frames", make([]byte, 4<<20), false)
+	first := d.publish(fmt.Sprint("frames/", 2*number), picture, false)
+	return cmp.Or(first, d.publish(fmt.Sprint("frames/", 2*number+1), picture, false))
+}
+
+func (c *crowd) subscriber(id, filter string, qos packet.Options) (*device, error) {
+	d, err := dialMQTT(staying, id, false)
+	if err != nil {
+		return nil, err
+	}
+	c.keep(d)
+	return d, cmp.Or(d.subscribe(filter, qos), d.await(packet.Suback))
 }
 
 // panel describes an MQTT subscriber.
@@ -250,17 +257,21 @@ type device struct {
 }
 
 func dialMQTT(from, id string, persistent bool) (*device, error) {
+	return logIn(from, &packet.Login{ClientID: id, Clean: !persistent})
+}
+
+func logIn(from string, login *packet.Login) (*device, error) {
 	conn, err := dial(from, mqttAddr)
 	if err != nil {
 		return nil, err
 	}
 	d := &device{conn, packet.Reader{From: conn, Version: packet.V311, Limit: math.MaxInt32}}
-	login := &packet.Login{Version: packet.V311, ClientID: id, Clean: !persistent}
+	login.Version = packet.V311
 	if from == vanishing {
 		login.KeepAlive = 60
 	}
 	if err := cmp.Or(d.write(&packet.Packet{Type: packet.Connect, Login: login}), d.await(packet.Connack)); err != nil {
-		return nil, fmt.Errorf("connect %s: %w", id, err)
+		return nil, fmt.Errorf("connect %s: %w", login.ClientID, err)
 	}
 	return d, nil
 }
@@ -268,6 +279,12 @@ func dialMQTT(from, id string, persistent bool) (*device, error) {
 func (d *device) write(p *packet.Packet) error {
 	_, err := d.Write(packet.Append(nil, p, packet.V311))
 	return err
+}
+
+// disconnect ignores errors, which mean that the connection has already ended.
+func (d *device) disconnect() {
+	_ = d.write(&packet.Packet{Type: packet.Disconnect})
+	_ = d.Close()
 }
 
 func (d *device) await(want packet.Type) error {

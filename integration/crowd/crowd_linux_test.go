@@ -1,5 +1,6 @@
 // Package crowd fills a peer to the limits that the manual states for 256 MiB of memory, restarts it,
-// and lets all kinds of clients return at once.
+// and lets all kinds of clients return at once. Fast clients of each kind must then get complete
+// results while the slow ones are still at work.
 //
 //	127.0.0.1   the peer, and the fast, slow and silent clients
 //	127.0.0.2   the clients that vanish, by a firewall rule
@@ -31,6 +32,7 @@ const (
 	// changedValues get a new value while the clients are reading the old ones.
 	changedValues = 2000
 
+	probeEvery   = 250 * time.Millisecond
 	healthWithin = time.Second
 	// busyHealthWithin applies instead while other programs use the processors.
 	busyHealthWithin = 30 * time.Second
@@ -58,7 +60,7 @@ func TestAFullPeerServesACrowdWithinItsMemory(t *testing.T) {
 		}
 	}()
 
-	c := &crowd{t: t, socket: p.socket}
+	c := &crowd{t: t, socket: p.socket, hurry: make(chan struct{})}
 	defer c.leave()
 	c.returnAtOnce()
 	var checks sync.WaitGroup
@@ -70,6 +72,14 @@ func TestAFullPeerServesACrowdWithinItsMemory(t *testing.T) {
 
 	c.connecting.Wait()
 	importValues(t, changedValues, "new")
+	var errands sync.WaitGroup
+	enough := make(chan struct{})
+	errands.Go(func() { c.runErrands(enough) })
+	endErrands := sync.OnceFunc(func() {
+		close(enough)
+		errands.Wait()
+	})
+	defer endErrands()
 	run(t, "nft", "add table ip cable; add chain ip cable in { type filter hook input priority 0; }; "+
 		"add rule ip cable in ip daddr 127.0.0.2 drop; add rule ip cable in ip saddr 127.0.0.2 drop")
 	cut := time.Now()
@@ -83,7 +93,9 @@ func TestAFullPeerServesACrowdWithinItsMemory(t *testing.T) {
 	if names := call(t, "GET", "/presence?name=tablet", nil); bytes.Contains(names, []byte("tablet")) {
 		t.Errorf("the name of a vanished client is still announced: %s", names)
 	}
-	c.reading.Wait()
+	endErrands()
+	c.finish()
+	t.Logf("Uploads were refused %d times.", c.refusals.Load())
 }
 
 // fill creates the sessions, which then miss all that follows: the values, and a picture of 4 MiB.
@@ -93,12 +105,16 @@ func fill(t *testing.T) {
 		must(t, err)
 		must(t, d.subscribe("v/#", 1))
 		must(t, d.await(packet.Suback))
-		must(t, d.write(&packet.Packet{Type: packet.Disconnect}))
-		_ = d.Close()
+		d.disconnect()
 	}
+	worker, err := dialMQTT(staying, workerID, true)
+	must(t, err)
+	must(t, worker.subscribe("worker/job", 1))
+	must(t, worker.await(packet.Suback))
+	worker.disconnect()
 	camera, err := dialMQTT(staying, "camera", false)
 	must(t, err)
-	must(t, camera.publish("picture", make([]byte, 4<<20), true))
+	must(t, camera.publish("picture", picture, true))
 	_ = camera.Close()
 	importValues(t, valueCount, "old")
 	var status struct{ Values struct{ Count, Bytes int } }
@@ -120,12 +136,13 @@ func importValues(t *testing.T, count int, text string) {
 	call(t, "POST", "/import", &lines)
 }
 
-// returnAtOnce starts 1,000 MQTT clients, 260 HTTP clients and 2,900 silent connections.
+// returnAtOnce starts 1,000 MQTT clients, 300 HTTP clients and 2,900 silent connections.
 func (c *crowd) returnAtOnce() {
 	// The silent ones come first, or this busy process could make a caller the oldest of them.
 	c.start(2100, c.silent(apiAddr))
 	c.start(500, c.silent(mqttAddr))
 	c.start(300, c.silent(metricsAddr))
+	c.start(12, c.slowViewer)
 	c.connecting.Wait()
 
 	c.start(2, c.fastPanel)
@@ -136,15 +153,18 @@ func (c *crowd) returnAtOnce() {
 	c.start(200, c.panel(panel{name: "slow", filter: "v/#", qos: 1, pause: 200 * time.Millisecond}))
 	c.start(200, c.panel(panel{name: "stalled", filter: "v/#"}))
 	c.start(100, c.panel(panel{name: "viewer", filter: "picture", qos: 1}))
-	c.start(266, c.panel(panel{name: "device", filter: "v/7/#", qos: 1, pause: time.Millisecond}))
+	c.start(242, c.panel(panel{name: "device", filter: "v/7/#", qos: 1, pause: time.Millisecond}))
 	c.start(30, c.panel(panel{name: "vanishing", filter: "v/#", qos: 1, pause: time.Second, from: vanishing}))
-	c.start(2, c.camera)
+	c.start(6, c.camera)
+	c.start(8, c.slowCamera)
 
 	const current = "GET /subscribe?topic=v/%23&current=true"
 	c.start(60, c.pausedReader(staying, current))
 	c.start(100, c.pausedReader(onSocket, current))
-	c.start(62, c.pausedReader(staying, "GET /values?topic=v/%23"))
-	c.start(8, c.batchSender)
+	c.start(40, c.pausedReader(staying, "GET /values?topic=v/%23"))
+	c.start(30, c.batchSender)
+	c.start(30, c.slowBatchSender)
+	c.start(10, c.pausedReader(staying, "GET /metrics"))
 	c.start(20, c.pausedReader(vanishing, "GET /subscribe?topic=news&keepalive=true"))
 	c.start(1, c.pausedReader(vanishing, "GET /subscribe?topic=news&consumer_group=workers"))
 	c.start(1, c.pausedReader(vanishing, "POST /presence?name=tablet"))
@@ -155,7 +175,7 @@ func (c *crowd) returnAtOnce() {
 func probeHealth(t *testing.T, p *peer, stop <-chan struct{}) {
 	var slowest time.Duration
 	excused := 0
-	repeat(t, stop, func() error {
+	repeat(t, stop, probeEvery, func() error {
 		began := time.Now()
 		othersBefore := p.othersTime()
 		_, err := request("GET", apiAddr, "/healthz", nil)
@@ -185,7 +205,7 @@ func sendAndRead(t *testing.T, stop <-chan struct{}) {
 	lines := json.NewDecoder(resp.Body)
 	var slowest time.Duration
 	count := 0
-	repeat(t, stop, func() error {
+	repeat(t, stop, probeEvery, func() error {
 		count++
 		began := time.Now()
 		if _, err := request("POST", apiAddr, "/publish?topic=news", strings.NewReader(fmt.Sprint(count))); err != nil {
@@ -201,7 +221,7 @@ func sendAndRead(t *testing.T, stop <-chan struct{}) {
 	t.Logf("The slowest of %d ordinary messages took %v.", count, slowest.Round(time.Millisecond))
 }
 
-func repeat(t *testing.T, stop <-chan struct{}, do func() error) {
+func repeat(t *testing.T, stop <-chan struct{}, pause time.Duration, do func() error) {
 	for {
 		if err := do(); err != nil {
 			t.Error(err)
@@ -210,7 +230,7 @@ func repeat(t *testing.T, stop <-chan struct{}, do func() error) {
 		select {
 		case <-stop:
 			return
-		case <-time.After(250 * time.Millisecond):
+		case <-time.After(pause):
 		}
 	}
 }
