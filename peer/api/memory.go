@@ -28,11 +28,13 @@ var (
 )
 
 // memory limits the bytes that the requests of one server hold together. It is safe for concurrent
-// use. Three rules keep a slow client from delaying others:
+// use. These rules keep a slow client from delaying others:
 //
 //   - A request holds only bytes that exist, and reserves none for those that have yet to arrive.
 //   - A request grows only while the rest of it would fit, and its own size would still be free.
 //     So one request can always finish, and large ones leave room for smaller ones.
+//   - A slow client also leaves room for the rest of those that will finish earlier. Otherwise many
+//     would fill the memory with their first halves, and could then finish only one at a time.
 //   - A request that finds no room evicts the slowest clients, unless its own client is slow too.
 type memory struct {
 	limit   int
@@ -185,9 +187,35 @@ func (c *claim) take(ctx context.Context, amount int) error {
 
 // shortfall returns how much more memory must be free before the claim may grow.
 func (c *claim) shortfall() int {
-	rest := max(c.size-c.held, 0)
-	return rest + c.size - (c.memory.limit - c.memory.used)
+	if c.isSlow() {
+		return c.ownShortfall() + c.restAhead()
+	}
+	return c.ownShortfall()
 }
+
+func (c *claim) ownShortfall() int { return c.rest() + c.size - (c.memory.limit - c.memory.used) }
+
+func (c *claim) rest() int { return max(c.size-c.held, 0) }
+
+func (c *claim) isSlow() bool { return c.transferTime() >= slowAfter }
+
+// restAhead returns what the claims have yet to take that will be complete before c. It leaves
+// out those that have no room themselves, or two claims could wait for each other.
+func (c *claim) restAhead() (sum int) {
+	own := c.timeLeft()
+	for _, other := range c.memory.claims {
+		growing := other != c && other.held > 0 && !other.protected
+		if growing && other.ownShortfall() <= 0 && other.timeLeft() < own {
+			sum += other.rest()
+		}
+	}
+	return sum
+}
+
+// timeLeft estimates the seconds that the client needs for the rest, at its speed so far.
+func (c *claim) timeLeft() float64 { return c.timePerByte() * float64(c.rest()) }
+
+func (c *claim) timePerByte() float64 { return c.transferTime().Seconds() / float64(c.held+ownBytes) }
 
 func (c *claim) grow(amount int) {
 	c.held += amount
@@ -223,10 +251,10 @@ func (c *claim) grant() bool {
 	return true
 }
 
-// makeRoom evicts the slowest clients for a waiting claim, if that is enough to end its wait.
+// makeRoom tries to end the wait of a claim. It evicts the slowest clients, if that is enough.
 func (c *claim) makeRoom() {
 	m := c.memory
-	if c.wanted == 0 || c.transferTime() >= slowAfter {
+	if c.wanted == 0 || c.grant() || c.isSlow() {
 		return
 	}
 	slow, held := m.slowClaims()
@@ -252,10 +280,10 @@ func (c *claim) makeRoom() {
 func (m *memory) slowClaims() (slow []*claim, held int) {
 	timePerByte := map[*claim]float64{}
 	for _, c := range m.claims {
-		if took := c.transferTime(); c.held > 0 && !c.protected && took >= slowAfter {
+		if c.held > 0 && !c.protected && c.isSlow() {
 			slow = append(slow, c)
 			held += c.held
-			timePerByte[c] = float64(took) / float64(c.held)
+			timePerByte[c] = c.timePerByte()
 		}
 	}
 	slices.SortStableFunc(slow, func(a, b *claim) int { return cmp.Compare(timePerByte[b], timePerByte[a]) })
