@@ -141,8 +141,10 @@ func TestAFastBatchEvictsSlowOnes(t *testing.T) {
 			t.Errorf("the slow batches hold %d bytes", used)
 		}
 		fast := func() { p.dial().request("POST /publish/lines", fullBatch).want(t, 200, `"count":512`) }
-		wantWithin(t, slowAfter+recheckEvery, "a batch that arrives with the slow ones", fast)
-		time.Sleep(time.Second)
+		// A client that has yet to be read looks fast. So the peer needs slowAfter for each 14 of them.
+		const judged = 3 * slowAfter
+		wantWithin(t, judged, "a batch that arrives with the slow ones", fast)
+		time.Sleep(judged)
 		wantWithin(t, 0, "a later batch", fast)
 		slow.Wait()
 		synctest.Wait()
