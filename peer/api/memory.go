@@ -33,7 +33,7 @@ var (
 //   - A request holds only bytes that exist, and reserves none for those that have yet to arrive.
 //   - A request grows only while the rest of it would fit, and its own size would still be free.
 //     So one request can always finish, and large ones leave room for smaller ones.
-//   - A slow client also leaves room for the rest of those that will finish earlier. Otherwise many
+//   - It also leaves room for the rest of those that will finish earlier. Otherwise many
 //     would fill the memory with their first halves, and could then finish only one at a time.
 //   - A request that finds no room evicts the slowest clients, unless its own client is slow too.
 type memory struct {
@@ -186,12 +186,7 @@ func (c *claim) take(ctx context.Context, amount int) error {
 }
 
 // shortfall returns how much more memory must be free before the claim may grow.
-func (c *claim) shortfall() int {
-	if c.isSlow() {
-		return c.ownShortfall() + c.restAhead()
-	}
-	return c.ownShortfall()
-}
+func (c *claim) shortfall() int { return c.ownShortfall() + c.restAhead() }
 
 func (c *claim) ownShortfall() int { return c.rest() + c.size - (c.memory.limit - c.memory.used) }
 
@@ -202,14 +197,22 @@ func (c *claim) isSlow() bool { return c.transferTime() >= slowAfter }
 // restAhead returns what the claims have yet to take that will be complete before c. It leaves
 // out those that have no room themselves, or two claims could wait for each other.
 func (c *claim) restAhead() (sum int) {
-	own := c.timeLeft()
 	for _, other := range c.memory.claims {
 		growing := other != c && other.held > 0 && !other.protected
-		if growing && other.ownShortfall() <= 0 && other.timeLeft() < own {
+		if growing && other.ownShortfall() <= 0 && other.isAheadOf(c) {
 			sum += other.rest()
 		}
 	}
 	return sum
+}
+
+// isAheadOf reports whether c should finish before another claim. Only a client that is about to
+// finish is ahead of one that is not slow.
+func (c *claim) isAheadOf(other *claim) bool {
+	if other.isSlow() {
+		return c.timeLeft() < other.timeLeft()
+	}
+	return c.rest() < other.rest() && !c.isSlow() && c.timeLeft() < slowAfter.Seconds()
 }
 
 // timeLeft estimates the seconds that the client needs for the rest, at its speed so far.
