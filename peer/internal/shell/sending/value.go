@@ -15,22 +15,26 @@ import (
 var ErrNoValues = errors.New("a node with SendOnly receives nothing, so it does not know the kept values: leave SendOnly out")
 
 // postValue implements Post for a prepared post that sets a value.
-func (s *Sender) postValue(ctx context.Context, p outbox.Post, o Options) (receipt outbox.Receipt, refusal error) {
+func (s *Sender) postValue(ctx context.Context, p outbox.Post, o Options) (outbox.Receipt, error) {
 	if err := s.awaitValues(ctx); err != nil {
 		return outbox.Receipt{}, err
 	}
 	l := &s.lines[p.Lane()]
-	var at *place
-	defer func() { s.leave(l, at) }()
-	var polls bool
+	var last struct { // The event loop fills it. As one variable, it costs one allocation.
+		receipt outbox.Receipt
+		refusal error
+		at      *place
+		polls   bool
+	}
+	defer func() { s.leave(l, last.at) }()
 	set := func(now time.Time) {
-		refusal = outbox.ErrBusy
-		admitted := s.admits(l, at)
+		last.refusal = outbox.ErrBusy
+		admitted := s.admits(l, last.at)
 		if admitted {
-			receipt, refusal = s.acceptValue(now, &p, &o)
+			last.receipt, last.refusal = s.acceptValue(now, &p, &o)
 		}
-		if errors.Is(refusal, outbox.ErrBusy) {
-			at, polls = s.lineUpValue(l, at, !admitted || s.outbox.Holds(p.Lane()))
+		if errors.Is(last.refusal, outbox.ErrBusy) {
+			last.at, last.polls = s.lineUpValue(l, last.at, !admitted || s.outbox.Holds(p.Lane()))
 		}
 	}
 	for {
@@ -39,10 +43,10 @@ func (s *Sender) postValue(ctx context.Context, p outbox.Post, o Options) (recei
 				return outbox.Receipt{}, err
 			}
 		}
-		if !errors.Is(refusal, outbox.ErrBusy) {
-			return receipt, refusal
+		if !errors.Is(last.refusal, outbox.ErrBusy) {
+			return last.receipt, last.refusal
 		}
-		if err := awaitRetry(ctx, at, polls); err != nil {
+		if err := awaitRetry(ctx, last.at, last.polls); err != nil {
 			return outbox.Receipt{}, err
 		}
 	}
