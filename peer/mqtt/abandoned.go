@@ -28,7 +28,7 @@ var errAbandoned = errors.New("the connection was abandoned")
 
 var errGaveUp = &refusal.Error{
 	Cause: refusal.CauseAbandoned,
-	Text:  "a client has closed its connection before CONNACK, so only its messages are published, and not its will: check why this peer was slow, or let the client wait",
+	Text:  "a client has closed its connection before CONNACK, so only its messages are published, and not its will: check why this peer was slow, or let the client wait or send DISCONNECT",
 }
 
 // isAbandoned reports whether the client has closed the connection. waitsSince is when the connection was last known to be open.

@@ -76,11 +76,11 @@ type client struct {
 
 // serve handles a client's connection until it ends.
 func (s *Server) serve(k socket) {
-	c := &client{server: s, socket: k, began: time.Now(), version: packet.V311, maxPacket: math.MaxUint32, done: make(chan struct{})}
+	c := &client{server: s, socket: k, began: cmp.Or(k.acceptedAt, time.Now()), version: packet.V311, maxPacket: math.MaxUint32, done: make(chan struct{})}
 	c.arrived = cmp.Or(k.queuedSince, c.began)
 	c.ctx, c.end = context.WithCancelCause(s.ctx)
 	c.out.Open(k.Conn, k.raw, &s.counts.out, func() {
-		c.end(refusal.New(refusal.CauseStalled, 0, "the client has not read its messages for %v or more", transport.StallFor))
+		c.end(refusal.New(refusal.CauseStalled, 0, "the client has not read its messages for %v or more: check its program and its network", transport.StallFor))
 	})
 	c.out.WriteDirectly()
 	c.input.init(c)

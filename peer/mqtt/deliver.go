@@ -227,7 +227,8 @@ func (s *sender) openPayload(m *node.Message, qos byte, atStart bool) (large *pa
 	if large == nil && s.ctx.Err() == nil {
 		s.missed++
 		s.server.countLoss(readers.Losses{Missed: 1})
-		s.refused(refusal.New(refusal.CauseMissed, 0, "parts of a large message on %.64q are missing, so the client does not get it: publish it again", m.Topic))
+		s.refused(refusal.New(refusal.CauseMissed, 0, "parts of a large message on %.64q are missing, so the client does not get it: "+
+			"if the client is behind, use --data or raise --retain-bytes; otherwise publish it again", m.Topic))
 	}
 	return large, large != nil
 }

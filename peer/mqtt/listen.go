@@ -32,6 +32,9 @@ type socket struct {
 
 	needsPassword bool // The client used a host name that is not in --allow-host, so it must log in.
 
+	// acceptedAt orders the connections of one client. Their goroutines may start in another order.
+	acceptedAt time.Time
+
 	// queuedSince is the earliest time at which the kernel may have accepted a plain TCP connection. It is zero with TLS or WebSocket,
 	// where a client cannot send CONNECT before the server has answered the handshake.
 	queuedSince time.Time
@@ -83,7 +86,7 @@ func (s *Server) accept(l net.Listener, over string) {
 			wait.Sleep(s.ctx, acceptRetry)
 			continue
 		}
-		k := socket{Conn: conn, raw: rawOf(conn), transport: over}
+		k := socket{Conn: conn, raw: rawOf(conn), transport: over, acceptedAt: time.Now()}
 		if over == transport.OverTCP {
 			k.queuedSince = s.pauseDetector.beat()
 		}

@@ -20,6 +20,9 @@ const (
 	defaultInFlight = 64
 	// maxInFlight is the maximum of Config.InFlight. It is half of all packet IDs.
 	maxInFlight = 1 << 15
+	// maxOvertaking limits the messages that a client has acknowledged ahead of an earlier one. Its next
+	// connection would get them all again. At the limit, delivery at QoS 1 pauses.
+	maxOvertaking = 4096
 )
 
 // outbound holds a client's subscriptions, and the messages that are queued for it or in flight.
@@ -42,10 +45,11 @@ type outbound struct {
 	retainedCount int         // the total number of messages in retained
 	sys           sysSent
 
-	flights  []flight // in the order of sending
-	lastID   uint16
-	takenIDs map[uint16]bool // the IDs that were in flight when lastID last wrapped around, or at CONNECT
-	progress chore           // The client has received messages since the session was last saved.
+	flights    []flight // in the order of sending
+	overtaking int      // the sum of flight.overtakenBy
+	lastID     uint16
+	takenIDs   map[uint16]bool // the IDs that were in flight when lastID last wrapped around, or at CONNECT
+	progress   chore           // The client has received messages since the session was last saved.
 
 	unfinished map[string]sessions.Flight // the messages that the previous connection left unacknowledged, by message ID
 
@@ -65,6 +69,8 @@ type flight struct {
 	// after stands for the feed's messages between this flight and its next one. They need no
 	// PUBACK, or have had it. after is nil if there are none.
 	after *journal.Stride
+	// overtakenBy counts those of them that have had a PUBACK.
+	overtakenBy int
 }
 
 // stride returns f.after, and creates it if necessary.
@@ -168,7 +174,7 @@ func (o *outbound) hasRetainedPending() bool {
 // must hold outbound.mu, which is released during the wait.
 func (c *client) awaitRoom(qos byte) bool {
 	o := &c.outbound
-	isFull := func() bool { return qos > 0 && len(o.flights) >= o.window }
+	isFull := func() bool { return qos > 0 && (len(o.flights) >= o.window || o.overtaking >= maxOvertaking) }
 	if !isFull() {
 		return true
 	}
@@ -186,7 +192,7 @@ func (c *client) track(id uint16, m *node.Message, from *node.Feed) {
 	o := &c.outbound
 	if id == 0 {
 		if c.session.resumable && from != nil && !m.Transient {
-			c.confirm(o.flights, from, m, nil)
+			c.confirm(o.flights, &flight{message: m, feed: from}, 0)
 		}
 		return
 	}
@@ -198,20 +204,22 @@ func (c *client) track(id uint16, m *node.Message, from *node.Feed) {
 	o.flights = append(o.flights, f)
 }
 
-// confirm moves the position of a feed past m, and past the messages in after if that is not nil.
-// If one of the earlier flights is from that feed, this is left to its PUBACK. The caller must hold
-// outbound.mu.
-func (c *client) confirm(earlier []flight, feed *node.Feed, m *node.Message, after *journal.Stride) {
+// confirm moves the position of a feed past done, and past the messages after it. If one of the
+// earlier flights is from that feed, this is left to its PUBACK. pubacks is how many of these
+// messages have had one. The caller must hold outbound.mu.
+func (c *client) confirm(earlier []flight, done *flight, pubacks int) {
 	for i := len(earlier) - 1; i >= 0; i-- {
-		if f := &earlier[i]; f.feed == feed {
-			f.stride().Add(m)
-			f.stride().Append(after)
+		if f := &earlier[i]; f.feed == done.feed {
+			f.stride().Add(done.message)
+			f.stride().Append(done.after)
+			f.overtakenBy += pubacks
+			c.outbound.overtaking += pubacks
 			return
 		}
 	}
-	feed.Confirm(m)
-	if after != nil {
-		c.server.gate.Core.ConfirmStride(feed, after)
+	done.feed.Confirm(done.message)
+	if done.after != nil {
+		c.server.gate.Core.ConfirmStride(done.feed, done.after)
 	}
 }
 
@@ -251,7 +259,8 @@ func (o *outbound) endFlight(c *client, id uint16) (j *job, oldest bool) {
 		o.progress.request(c)
 	}
 	if f.message != nil && f.feed != nil {
-		c.confirm(o.flights[:i], f.feed, f.message, f.after)
+		o.overtaking -= f.overtakenBy
+		c.confirm(o.flights[:i], &f, f.overtakenBy+1)
 	}
 	// Close the gap from the front, because most PUBACKs are for one of the oldest messages.
 	copy(o.flights[1:], o.flights[:i])

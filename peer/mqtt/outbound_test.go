@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"testing"
+	"time"
 
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/peer/node"
@@ -41,6 +42,37 @@ func TestAnUnacknowledgedJobHoldsUpNoOtherMessages(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A session's position stays at its oldest unacknowledged message, so it gets all later ones again.
+func TestOnlySoManyMessagesAreAcknowledgedAheadOfAJob(t *testing.T) {
+	withLAN(t, 1, func(l *lan) {
+		p := l.peers[0]
+		d := p.connect("controller", persistent)
+		d.subscribe(1, "jobs")
+		p.send(node.Post{Topic: "jobs", Text: []byte("long")})
+		job := <-d.messages
+
+		texts := numbered(1, maxOvertaking+2*defaultInFlight)
+		for _, text := range texts {
+			p.send(node.Post{Topic: "jobs", Text: []byte(text)})
+		}
+		got := 0
+		for paused := false; !paused; {
+			select {
+			case m := <-d.messages:
+				got++
+				d.write(&packet.Packet{Type: packet.Puback, ID: m.ID})
+			case <-time.After(time.Second):
+				paused = true
+			}
+		}
+		if got < maxOvertaking || got > maxOvertaking+defaultInFlight {
+			t.Fatalf("%d messages have passed the job", got)
+		}
+		d.write(&packet.Packet{Type: packet.Puback, ID: job.ID})
+		d.want(texts[got:]...)
+	})
 }
 
 func TestAPacketIDIsNotReusedWhileItIsInFlight(t *testing.T) {

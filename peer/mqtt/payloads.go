@@ -20,19 +20,12 @@ const (
 	// maxPayloadCopies limits the copies of the large payloads that clients are receiving. It is
 	// raised to hold two packets of the maximum size.
 	maxPayloadCopies = 32 << 20
-	// maxCopiesWithDisk replaces that limit at a peer with a data folder. Its log keeps the parts for
-	// much longer, so a copy mostly saves reads for a payload that many clients get.
+	// maxCopiesWithDisk is how far the copies may fill that room for a payload whose parts stay on disk.
+	// Its copy only saves reads if many clients get it.
 	maxCopiesWithDisk = 8 << 20
 	// slowAfter is how long a delivery may take before a new one can take the room of its copy.
 	slowAfter = time.Second
 )
-
-func copyLimit(g *gate.Gate) int {
-	if g.Node.Saves() {
-		return maxCopiesWithDisk
-	}
-	return max(maxPayloadCopies, 2*g.MaxPacket)
-}
 
 // payloadStore opens the payloads that were published in parts.
 type payloadStore struct {
@@ -54,6 +47,7 @@ type payload struct {
 	owner    *payloadStore
 	id       string // the ID of the head message
 	manifest parts.Manifest
+	onDisk   bool // The parts stay in the data folder, so no delivery depends on the copy.
 
 	searched chan struct{} // is closed once parts is set
 	parts    *gate.Parts   // nil if parts are missing
@@ -75,7 +69,9 @@ func (ps *payloadStore) open(ctx context.Context, m *node.Message, f parts.Manif
 }
 
 func (ps *payloadStore) find(m *node.Message, f parts.Manifest) *payload {
-	p, isNew, hasRoom := ps.enter(m.ID(), f)
+	// The parts of a retained payload may be only in the table, where the next value replaces them.
+	onDisk := ps.gate.Node.Saves() && !m.Transient && !m.Kept
+	p, isNew, hasRoom := ps.enter(m.ID(), f, onDisk)
 	if isNew {
 		var texts [][]byte
 		p.parts, texts = ps.gate.FindParts(ps.ctx, m, hasRoom)
@@ -100,7 +96,7 @@ func (ps *payloadStore) find(m *node.Message, f parts.Manifest) *payload {
 }
 
 // enter adds a user to the payload's copy or search, or to a new payload if there is none.
-func (ps *payloadStore) enter(id string, f parts.Manifest) (p *payload, isNew, hasRoom bool) {
+func (ps *payloadStore) enter(id string, f parts.Manifest, onDisk bool) (p *payload, isNew, hasRoom bool) {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
 	for _, p := range slices.Concat(ps.copied, ps.searching) {
@@ -110,20 +106,39 @@ func (ps *payloadStore) enter(id string, f parts.Manifest) (p *payload, isNew, h
 			return p, false, true
 		}
 	}
-	p = &payload{owner: ps, id: id, manifest: f, searched: make(chan struct{}), users: 1, opened: time.Now()}
-	// The newest slow deliveries give way first, so that the oldest ones finish in any case.
-	for i := len(ps.copied) - 1; i >= 0 && ps.used+p.room() > ps.limit; i-- {
-		if other := ps.copied[i]; other.texts != nil && time.Since(other.opened) >= slowAfter {
-			ps.dropCopy(other)
-		}
-	}
-	if ps.used+p.room() > ps.limit {
+	p = &payload{owner: ps, id: id, manifest: f, onDisk: onDisk, searched: make(chan struct{}), users: 1, opened: time.Now()}
+	if !ps.makeRoom(p) {
 		ps.searching = append(ps.searching, p)
 		return p, true, false
 	}
 	ps.used += p.room()
 	ps.copied = append(ps.copied, p)
 	return p, true, true
+}
+
+// makeRoom drops the copies of slow deliveries until one of p fits, and reports whether it does. A
+// copy on which a delivery depends gives way last, and only to another such copy.
+func (ps *payloadStore) makeRoom(p *payload) bool {
+	limit := ps.limit
+	if p.onDisk {
+		limit = min(limit, maxCopiesWithDisk)
+	}
+	fits := func() bool { return ps.used+p.room() <= limit }
+	// The newest deliveries give way first, so that the oldest ones finish in any case.
+	dropSlow := func(onDisk bool) {
+		for i := len(ps.copied) - 1; i >= 0 && !fits(); i-- {
+			other := ps.copied[i]
+			isSlow := other.texts != nil && time.Since(other.opened) >= slowAfter
+			if isSlow && other.onDisk == onDisk {
+				ps.dropCopy(other)
+			}
+		}
+	}
+	dropSlow(true)
+	if !p.onDisk {
+		dropSlow(false)
+	}
+	return fits()
 }
 
 // dropCopy frees the room of p, if it has any. The caller must hold ps.mu.

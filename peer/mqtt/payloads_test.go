@@ -1,6 +1,7 @@
 package mqtt
 
 import (
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -201,10 +202,38 @@ func TestAValueWaitsForAPartThatArrivesAfterIt(t *testing.T) {
 func TestClientsShareTheSearchForAPayloadThatHasNoRoomForACopy(t *testing.T) {
 	var store payloadStore
 	manifest := parts.Manifest{Count: 64}
-	first, _, hasRoom := store.enter("picture", manifest)
-	second, searchesAgain, _ := store.enter("picture", manifest)
-	other, _, _ := store.enter("another picture", manifest)
+	first, _, hasRoom := store.enter("picture", manifest, false)
+	second, searchesAgain, _ := store.enter("picture", manifest, false)
+	other, _, _ := store.enter("another picture", manifest, false)
 	if hasRoom || searchesAgain || second != first || other == first {
 		t.Errorf("the payload has room: %t, and its second client searches again: %t", hasRoom, searchesAgain)
+	}
+}
+
+func TestAPayloadThatIsOnDiskTakesNoCopyFromOneThatIsNot(t *testing.T) {
+	ps := payloadStore{limit: maxPayloadCopies}
+	picture := parts.Manifest{Count: (4 << 20) / parts.Size}
+	// begin starts a delivery that is slow at once, and reports whether it has got a copy.
+	begin := func(onDisk bool) (*payload, bool) {
+		p, _, hasRoom := ps.enter(rand.Text(), picture, onDisk)
+		p.opened = p.opened.Add(-slowAfter)
+		if hasRoom {
+			p.texts = make([][]byte, picture.Count)
+		}
+		return p, hasRoom
+	}
+	saved, _ := begin(true)
+	var transient []*payload
+	for range maxPayloadCopies / saved.room() {
+		p, _ := begin(false)
+		transient = append(transient, p)
+	}
+	if _, hasRoom := begin(true); hasRoom || saved.texts != nil {
+		t.Error("a payload that is on disk has a copy, although the room is full")
+	}
+	for i, p := range transient {
+		if p.texts == nil {
+			t.Errorf("the transient payload %d has no copy", i)
+		}
 	}
 }
