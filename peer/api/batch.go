@@ -83,7 +83,7 @@ func (s *Server) publishLines(w http.ResponseWriter, r *http.Request) {
 	}
 	if waits := s.node.Saves() || cmp.Or(post.Copies, s.node.Copies()) > 1; waits && !batch.Transient {
 		if err := s.sync(ctx, r, post.Copies, accepted.awaitAt(s.node)); err != nil {
-			unacknowledged{Messages: batch.Count}.fail(w, err, someLines(batch.Count)+"; a retry may repeat them, unlike one of an import with keys")
+			unacknowledged{Messages: batch.Count}.fail(w, err, someLines(batch.Count)+"; a retry may repeat them, so use an import with keys if that matters")
 			return
 		}
 	}

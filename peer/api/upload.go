@@ -12,8 +12,9 @@ import (
 
 const (
 	// maxUploadMemory limits the bytes of batches and imports that have arrived at one server, and
-	// are not published yet. See memory for what happens at the limit.
-	maxUploadMemory = 16 * MaxBatchBytes
+	// are not published yet. See memory for what happens at the limit. It has room for sixteen of
+	// the largest batches, and for the share that memory keeps free.
+	maxUploadMemory = (16 + 1) * MaxBatchBytes
 	// pieceBytes is the unit in which an upload takes and frees memory.
 	pieceBytes = 32 << 10
 	// ownBytes is what each upload may hold regardless of that limit, as a single message may.
