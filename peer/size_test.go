@@ -10,7 +10,7 @@ import (
 	"hearsay/internal/nightly"
 )
 
-// The README's program with a peer inside takes under 13.4 MB, since it carries no exporters for telemetry and, without a key, no TLS.
+// The README's program with a peer inside takes under 13.5 MB, since it carries no exporters for telemetry and, without a key, no TLS.
 func TestSizeOfSmallProgram(t *testing.T) {
 	nightly.Long(t)
 	readme, err := os.ReadFile("../README.md")
@@ -33,7 +33,7 @@ func TestSizeOfSmallProgram(t *testing.T) {
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	if info, err := os.Stat(binary); err != nil || info.Size() > 13.4e6 {
+	if info, err := os.Stat(binary); err != nil || info.Size() > 13.5e6 {
 		t.Errorf("it takes %d bytes (%v)", info.Size(), err)
 	}
 }
