@@ -102,17 +102,25 @@ func followBareCommand(t *testing.T, r *pageRun, within time.Duration) {
 }
 
 // formationOf returns an error unless the trace has each peer's announcement, and the dial of each
-// link, under the service of the peer that acted.
+// link, under the service of the peer that acted. A link that has replaced another after the end of
+// the trace, as in a rotation, cannot be in it.
 func formationOf(j jaeger, id string, peers []replica) error {
 	trace, err := j.trace(id)
 	if err != nil {
 		return err
 	}
+	root := slices.IndexFunc(trace.Spans, func(s Span) bool { return s.Name == "the mesh formed" })
+	if root < 0 {
+		return fmt.Errorf("there is no root in %v", trace)
+	}
+	formed := time.UnixMicro(trace.Spans[root].Start + trace.Spans[root].Duration)
+	hasRelinked := slices.ContainsFunc(peers, func(p replica) bool { return len(p.status.EndedLinks) > 0 })
 	for _, p := range peers {
 		name := p.status.Name
 		steps := []string{"announced"}
 		for _, l := range p.status.Links {
-			if l.Dir == "out" {
+			isLater := hasRelinked && l.Since.After(formed)
+			if l.Dir == "out" && !isLater {
 				steps = append(steps, "dialled "+l.Name+": linked")
 			}
 		}
