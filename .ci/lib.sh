@@ -3,7 +3,7 @@
 
 cd "$(dirname "${BASH_SOURCE[0]}")/.." || exit
 
-# The releases that must keep working, the oldest first. integration/compat names them too. Release 0.1 is 5c728ae.
+# The releases whose stored data must open, the oldest first. integration/compat names them too. Release 0.1 is 5c728ae.
 releases=(
 	d6d7fa9    # 0.2
 	812cfb3    # 0.3.0

@@ -12,9 +12,15 @@ import (
 	"hearsay/peer/node/nodetest"
 )
 
-// bridgeRecordsOpen replaces the peers at both ends of a bridge by those of another release, one after the other. Each end publishes
-// while the other one is off. Every event must cross once, and both sites must keep their names.
-func bridgeRecordsOpen(t *testing.T, writer, reader build) {
+// bridgeRecordsOpen replaces the peers at both ends of a bridge while both are stopped.
+func bridgeRecordsOpen(t *testing.T, writer, reader build) { upgradeBridge(t, writer, reader, reader) }
+
+// bridgeEndsUpgradeInTurn replaces the peer that runs a bridge, which then works with the old far end until that is replaced too.
+func bridgeEndsUpgradeInTurn(t *testing.T, old, current build) { upgradeBridge(t, old, old, current) }
+
+// upgradeBridge replaces the writer by the reader at both ends of a bridge. The far end runs the build between when the bridge
+// returns. Each end publishes while the other one is off. Every event must cross once, and both sites must keep their names.
+func upgradeBridge(t *testing.T, writer, between, reader build) {
 	addr := nodetest.Addr(t)
 	office := newSaver(t, "office")
 	office.flags = append(office.flags, "--mqtt", addr)
@@ -44,6 +50,9 @@ func bridgeRecordsOpen(t *testing.T, writer, reader build) {
 
 	shop.stop(t)
 	publish(office, "orders/2")
+	if between != writer {
+		office.restartAs(t, between)
+	}
 	shop.start(t, reader.peer)
 	publish(shop, "sales/2")
 	wantAtBoth()
@@ -64,12 +73,12 @@ func bridgeRecordsOpen(t *testing.T, writer, reader build) {
 }
 
 // aBridgeMovesWithItsPosition has an old release write a bridge's position. This release continues from it at a new address, and
-// both releases then do at the first. Each run must send only its own sale: the office would hide duplicates.
+// then at the first. Each run must send only its own sale: the office would hide duplicates.
 func aBridgeMovesWithItsPosition(t *testing.T, old, current build) {
 	first, second := nodetest.Addr(t), nodetest.Addr(t)
 	office := newSaver(t, "office")
 	office.flags = append(office.flags, "--mqtt", first, "--mqtt", second)
-	office.start(t, current.peer)
+	office.start(t, old.peer)
 	values{}.await(t, office) // until its peer answers
 	shop := newSaver(t, "shop")
 	common := append(shop.flags, "--bridge-id", "shop7", "--bridge-out", "sales/#")
@@ -81,9 +90,11 @@ func aBridgeMovesWithItsPosition(t *testing.T, old, current build) {
 	}{
 		{old, []string{"--bridge", first}},
 		{current, []string{"--bridge", second, "--bridge-name", name}},
-		{old, []string{"--bridge", first}},
 		{current, []string{"--bridge", first}},
 	} {
+		if i == 1 {
+			office.restartAs(t, current)
+		}
 		shop.flags = slices.Concat(common, run.flags)
 		shop.start(t, run.peer)
 		want = append(want, fmt.Sprint("sales/", i))
@@ -112,6 +123,9 @@ func aNamedBridgeContinues(t *testing.T, writer, reader build) {
 	common := append(shop.flags, "--bridge-id", "shop7", "--bridge-name", "hq", "--bridge-out", "sales/#")
 	var want []string
 	for i, run := range []build{writer, reader} {
+		if run == reader {
+			office.restartAs(t, reader)
+		}
 		shop.flags = slices.Concat(common, []string{"--bridge", addrs[i]})
 		shop.start(t, run.peer)
 		want = append(want, fmt.Sprint("sales/", i))

@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/internal/core/log/bundle"
 	"hearsay/internal/core/log/position"
 	"hearsay/internal/core/log/timing"
 	"hearsay/internal/testkit"
@@ -27,68 +26,64 @@ const cronRuns = 70
 // release warns of a gap for a publisher without a mark if the dates are too close to tell, and a restart can move those dates.
 const doubtedFor = 2 * timing.Slack
 
-// aFoldedPositionCrossesReleases has a reader's position cite bundles, and then rolls the machine back and forward again. The
-// reader must get each message once.
-func aFoldedPositionCrossesReleases(t *testing.T, old, current build) {
+// aRewrittenFoldedPositionOpens has release 0.11.0 write a position that cites bundles, and release 0.7.0, which knows none, continue
+// from it. With that folder, today's peer must give a reader each message once, from either position.
+func aRewrittenFoldedPositionOpens(t *testing.T, b builds) {
 	m := newSaver(t, "office")
-	m.start(t, current.peer)
-	justFolded := m.readCronJob(t, current, func(f position.Fields) bool { return f.NeedsBundles() })
+	m.start(t, b.stone.peer)
+	justFolded := m.readCronJob(t, b.stone)
 	time.Sleep(doubtedFor)
-	text := m.wantNextOnly(t, current, justFolded, "after the folding")
-	for i, b := range []build{old, current} {
-		m.stop(t)
-		m.start(t, b.peer)
-		text = m.wantNextOnly(t, b, text, fmt.Sprint("after start ", i))
-		if got := m.readJSON(t, b, justFolded, 1)[0]; got.Text != "after the folding" || got.Missed > 0 || got.Gap && b == current {
-			t.Errorf("after start %d, the position that had just folded gives %q with gap %t and %d missed", i, got.Text, got.Gap, got.Missed)
-		}
+	text := m.wantNextOnly(t, b.stone, justFolded, "after the folding")
+	m.restartAs(t, b.old)
+	text = m.wantNextOnly(t, b.old, text, "without bundles")
+
+	m.restartAs(t, b.current)
+	m.wantNextOnly(t, b.current, text, "today")
+	if got := m.readJSON(t, b.current, justFolded, 1)[0]; got.Text != "after the folding" || got.Missed > 0 || got.Gap {
+		t.Errorf("the position that had just folded gives %q with gap %t and %d missed", got.Text, got.Gap, got.Missed)
 	}
 }
 
-// bundlesOpen has one release write bundles, and a position that cites them. The other release must
-// resolve that position with bundles from a neighbor, and alone with those in the writer's folder.
+// bundlesOpen has one release write bundles, and a position that cites them. Today's peer must
+// resolve that position with the bundles in the writer's folder, and so must its new neighbor.
 // A peer that lacked a bundle would repeat the messages of the cron job.
 func bundlesOpen(t *testing.T, writer, reader build) {
 	office := newSaver(t, "office")
 	office.start(t, writer.peer)
-	text := office.readCronJob(t, writer, func(f position.Fields) bool { return f.NeedsBundles() })
+	written := office.readCronJob(t, writer)
 
-	till := newSaver(t, "till")
-	till.join(office)
-	till.start(t, reader.peer)
-	till.awaitLink(t)
-	till.history(t, cronRuns)
-	text = till.wantNextOnly(t, reader, text, "at a neighbor")
-	text = office.wantNextOnly(t, writer, text, "back at the writer")
-	till.stop(t)
-
-	office.stop(t)
-	office.start(t, reader.peer)
-	text = office.wantNextOnly(t, reader, text, "with the writer's folder")
+	office.restartAs(t, reader)
+	text := office.wantNextOnly(t, reader, written, "with the writer's folder")
 	if f, err := position.Parse(text); err != nil || !f.NeedsBundles() {
 		t.Errorf("the position no longer cites a bundle, and has %d marks (%v)", len(f.Marks), err)
 	}
-}
-
-// positionsStayPlainBesideAnOldPeer checks that the reader can move to the old peer with all its marks.
-func positionsStayPlainBesideAnOldPeer(t *testing.T, old, current build) {
-	till, office := newSaver(t, "till"), newSaver(t, "office")
-	office.join(till)
-	till.start(t, old.peer)
-	office.start(t, current.peer)
-	office.awaitLink(t)
-	text := office.readCronJob(t, current, func(position.Fields) bool { return true })
-	time.Sleep(bundle.RipeAfter) // A position that folds too early has done so by now.
-	text = office.wantNextOnly(t, current, text, "beside the old peer")
-	if f, err := position.Parse(text); err != nil || f.NeedsBundles() || len(f.Marks) < cronRuns {
-		t.Errorf("the position has %d marks, and needs bundles: %t (%v)", len(f.Marks), f.NeedsBundles(), err)
+	if got := office.newNeighbor(t, reader).readJSON(t, reader, written, 1)[0]; got.Text != "with the writer's folder" || got.Gap || got.Missed > 0 {
+		t.Errorf("at a neighbor, the reader gets %q with gap %t and %d missed", got.Text, got.Gap, got.Missed)
 	}
-	till.wantNextOnly(t, old, text, "at the old peer")
 }
 
-// readCronJob runs `send --once` again and again, and reads its messages. It reads on until the position is as wanted, and returns
+// bundlesCross has a reader whose position cites bundles move to a neighbor of the other release, and back.
+func bundlesCross(t *testing.T, writer, reader build) {
+	office := newSaver(t, "office")
+	office.start(t, writer.peer)
+	text := office.readCronJob(t, writer)
+	text = office.newNeighbor(t, reader).wantNextOnly(t, reader, text, "at a neighbor")
+	office.wantNextOnly(t, writer, text, "back at the writer")
+}
+
+// newNeighbor starts a peer that joins this one, and waits until it has the messages of the cron job.
+func (m *machine) newNeighbor(t *testing.T, b build) *machine {
+	till := newSaver(t, "till")
+	till.join(m)
+	till.start(t, b.peer)
+	till.awaitLink(t)
+	till.history(t, cronRuns)
+	return till
+}
+
+// readCronJob runs `send --once` again and again, and reads its messages. It reads on until the position cites a bundle, and returns
 // that position.
-func (m *machine) readCronJob(t *testing.T, b build, wanted func(position.Fields) bool) (text string) {
+func (m *machine) readCronJob(t *testing.T, b build) (text string) {
 	m.post(t, node.Post{Topic: "sales", Text: []byte("first")})
 	text = m.readJSON(t, b, "", 1)[0].Position
 	listens := m.flags[slices.Index(m.flags, "--listen")+1]
@@ -98,9 +93,9 @@ func (m *machine) readCronJob(t *testing.T, b build, wanted func(position.Fields
 	}
 	text = m.readJSON(t, b, text, cronRuns)[cronRuns-1].Position
 	m.awaitValueOnDisk(t, "$hearsay/marks/")
-	testkit.Succeeds(t, patience, "the position is as wanted", func() error {
+	testkit.Succeeds(t, patience, "the position cites a bundle", func() error {
 		text = m.wantNextOnly(t, b, text, "more")
-		if f, err := position.Parse(text); err != nil || !wanted(f) {
+		if f, err := position.Parse(text); err != nil || !f.NeedsBundles() {
 			return errors.Join(err, fmt.Errorf("it has %d marks", len(f.Marks)))
 		}
 		return nil

@@ -13,8 +13,8 @@ import (
 	"hearsay/peer/node"
 )
 
-// folderOpensWhole has a peer of one release fill a data folder, in a run that stops and in one that is killed. A peer of the
-// other release must then have the same messages and values, and know the senders' ids.
+// folderOpensWhole has a peer of one release fill a data folder, in a run that stops and in one that is killed. Today's
+// peer must then have the same messages and values, and know the senders' ids.
 func folderOpensWhole(t *testing.T, writer, reader build) {
 	m := newLoneMachine(t)
 	binary := make([]byte, 60_000)
@@ -104,10 +104,7 @@ func newLoneMachine(t *testing.T) *machine {
 // post waits until the peer is ready, publishes there, and returns the message's ID.
 func (m *machine) post(t *testing.T, post node.Post) string {
 	t.Helper()
-	testkit.Succeeds(t, patience, m.name+" answers", func() error {
-		_, err := m.client.Status(t.Context())
-		return err
-	})
+	m.awaitAnswer(t)
 	published, err := m.client.Post(t.Context(), post, "")
 	must(t, err)
 	return published.ID

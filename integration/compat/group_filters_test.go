@@ -8,15 +8,15 @@ import (
 	"hearsay/peer/node"
 )
 
-// anAddedFilterContinues has a member add a filter at a peer of one release. Peers of the two releases then take turns with that
-// folder. Each must continue with the next refund, and neither repeat nor skip one.
+// anAddedFilterContinues has a member add a filter at a peer of one release. That peer and then today's restart with the
+// folder. Each run must continue with the next refund, and neither repeat nor skip one.
 func anAddedFilterContinues(t *testing.T, writer, reader build) {
 	till := newSaver(t, "till")
 	till.start(t, writer.peer)
 	till.post(t, sale(0))
 	member := newMember(t, till)
 	member.read(t, writer, "--count", "1")
-	for turn, b := range []build{writer, reader, writer, reader} {
+	for turn, b := range []build{writer, reader, reader} {
 		refund := string(rune('a' + turn))
 		till.post(t, node.Post{Topic: "refunds", Text: []byte(refund)})
 		till.stop(t)

@@ -65,12 +65,6 @@ func (g *mixedGroup) awaitSales(t *testing.T, end int) {
 	})
 }
 
-// addsFilters reports whether a build's peer lets a member add a filter to a running group, as from release 0.7.0 on.
-func (b build) addsFilters() bool {
-	_, err := os.Stat(filepath.Join(b.source, "internal", "core", "read", "group", "filters.go"))
-	return err == nil
-}
-
 // membersOfTwoReleasesShareAGroup has a released member take over from one of today's that pauses, and from one that fails.
 func membersOfTwoReleasesShareAGroup(t *testing.T, old, current build) {
 	g := mixedGroup{old: newMachine(t, "old", "none", ""), current: newMachine(t, "new", "none", ""), done: filepath.Join(t.TempDir(), "done")}
@@ -80,14 +74,6 @@ func membersOfTwoReleasesShareAGroup(t *testing.T, old, current build) {
 	g.current.awaitLink(t)
 	g.start(t, g.old, old, "true")
 	g.awaitEvenShares(t, 1)
-
-	if !old.addsFilters() { // That release would remove the records of an added filter.
-		said, err := command(current.peer, "listen", "sales/#", "refunds/#", "--via", g.current.apiAddr, "--consumer-group", "billing", "--share",
-			"--timeout", patience.String()).CombinedOutput()
-		if err == nil || !strings.Contains(string(said), "upgrade that peer") {
-			t.Errorf("a member that adds a filter is told %q (%v)", said, err)
-		}
-	}
 
 	killSlow := g.start(t, g.current, current, "sleep 600")
 	killIdle := g.start(t, g.current, current, "true")

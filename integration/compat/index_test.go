@@ -89,7 +89,7 @@ func indexesAreUsed(t *testing.T, writer, reader build) {
 		}
 		wantSales(t, reader, l.machine, sale(number).Topic, number, number)
 	}
-	wantSales(t, writer, l.machine, "sales/#", 0, sales-1)
+	wantSales(t, reader, l.machine, "sales/#", 0, sales-1)
 	l.stop(t)
 
 	for _, path := range oldest {

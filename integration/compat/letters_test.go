@@ -46,6 +46,7 @@ func bridgeLettersOpen(t *testing.T, writer, reader build) {
 	written := shop.letters(t, 2)
 	shop.stop(t)
 
+	office.restartAs(t, reader)
 	shop.start(t, reader.peer)
 	shop.post(t, node.Post{Topic: "sales/2", Text: []byte("paid")})
 	office.wantTopics(t, []string{"sales/1", "sales/2"})

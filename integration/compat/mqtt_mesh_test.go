@@ -15,8 +15,8 @@ import (
 )
 
 // mqttCrossesReleases moves a session from a peer of one release to one of the other and back, and then kills the latter under a
-// client. The filter selects the records of a session that both releases read.
-func mqttCrossesReleases(t *testing.T, dies, survives build, records string) {
+// client.
+func mqttCrossesReleases(t *testing.T, dies, survives build) {
 	testkit.NeedTool(t, "mosquitto_sub", "mosquitto-clients")
 	mesh := newMesh(t, "")[:2]
 	var flags [2][]string
@@ -41,7 +41,7 @@ func mqttCrossesReleases(t *testing.T, dies, survives build, records string) {
 	session := []string{"-c", "-i", "till", "-W", "60"}
 	for at, filter := range []string{"from-first", "from-second"} {
 		output(t, "mosquitto_sub", slices.Concat(flags[at], session, []string{"-t", filter, "-E"})...)
-		awaitOutput(1-at, filter, "get", records)
+		awaitOutput(1-at, filter, "get", "$hearsay/client/+/+")
 		output(t, "mosquitto_pub", append(flags[at], "-t", filter, "-m", filter)...)
 		// The other filter's message may come again.
 		others := []string{"-t", "unused", "-T", []string{"from-second", "from-first"}[at], "-C", "1"}

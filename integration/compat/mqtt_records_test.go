@@ -17,8 +17,8 @@ import (
 )
 
 // mqttRecordsOpen kills a peer of one release, which has a session and a client with a will. With that folder, a peer of the other
-// release must publish the will and serve the session. A stop in good order would publish the will, and copy the session in the
-// form of release 0.4.0, so neither record would be needed.
+// release must publish the will and serve the session. A stop in good order would publish the will, so its record would
+// not be needed.
 func mqttRecordsOpen(t *testing.T, writer, reader build) {
 	testkit.NeedTool(t, "mosquitto_sub", "mosquitto-clients")
 	addr := nodetest.Addr(t)

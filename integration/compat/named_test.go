@@ -4,7 +4,6 @@ package compat_test
 
 import (
 	"fmt"
-	"path/filepath"
 	"reflect"
 	"testing"
 
@@ -12,47 +11,54 @@ import (
 	"hearsay/peer/node"
 )
 
-// namedReadersCross has a named reader handle some messages at a peer of one release. A peer of the other must count the rest: as a
-// neighbor, and alone with that peer's folder. There the reader goes on.
-func namedReadersCross(t *testing.T, writer, reader build) {
+// namedReadersOpen has a named reader handle some messages at a peer of one release. With that folder, today's peer must count the
+// rest, and the reader must continue.
+func namedReadersOpen(t *testing.T, writer, reader build) {
 	till := newSaver(t, "till")
 	till.start(t, writer.peer)
+	billing := readTwoOfFive(t, till, writer)
+	till.awaitReader(t, billingBehindBy(3))
+	till.restartAs(t, reader)
+	till.awaitReader(t, billingBehindBy(3))
+	billing.wantThirdSale(t, reader)
+	till.awaitReader(t, billingBehindBy(2))
+}
+
+// namedReadersCross has a named reader handle some messages at a peer of one release. A neighbor of the other release must count the
+// rest, also after the command of that release has continued.
+func namedReadersCross(t *testing.T, one, other build) {
+	till := newSaver(t, "till")
+	till.start(t, one.peer)
 	office := newSaver(t, "office")
 	office.join(till)
-	office.start(t, reader.peer)
+	office.start(t, other.peer)
 	office.awaitLink(t)
+	billing := readTwoOfFive(t, till, one)
+	office.awaitReader(t, billingBehindBy(3))
+	billing.wantThirdSale(t, other)
+	office.awaitReader(t, billingBehindBy(2))
+}
+
+// readTwoOfFive publishes five sales among other messages, and has the reader named billing handle the first two.
+func readTwoOfFive(t *testing.T, till *machine, b build) reader {
 	for number := range 5 {
 		till.post(t, sale(number))
 		till.post(t, node.Post{Topic: "weather", Text: []byte("is not counted")})
 	}
 	billing := newReader(t, till, "sales/#", "--history", "--name", "billing")
-	billing.read(t, writer, "--count", "2")
-	want := node.Reader{Name: "billing", Filters: []string{"sales/#"}, Peer: "till", Waiting: 3}
-	office.awaitReader(t, want)
-	office.stop(t)
-	till.stop(t)
-
-	till.start(t, reader.peer)
-	till.awaitReader(t, want)
-	// The command is still the writer's, and confirms to a peer of the other release.
-	if got := billing.read(t, writer, "--count", "1"); got != "till [sales/2]: paid\n" {
-		t.Errorf("the reader goes on with %q", got)
-	}
-	want.Waiting = 2
-	till.awaitReader(t, want)
+	billing.read(t, b, "--count", "2")
+	return billing
 }
 
-// aNamedReaderOutlivesARollback has a reader run while its peer goes back to a release without names.
-func aNamedReaderOutlivesARollback(t *testing.T, old, current build) {
-	till := newSaver(t, "till")
-	till.start(t, current.peer)
-	handled := filepath.Join(t.TempDir(), "handled")
-	newReader(t, till, "sales/#", "--name", "billing").start(t, current, "--wait", "--exec", "touch '"+handled+"'")
-	till.awaitReader(t, node.Reader{Name: "billing", Filters: []string{"sales/#"}, Peer: "till", Connected: true})
-	till.stop(t)
-	till.start(t, old.peer)
-	till.post(t, sale(1))
-	awaitFile(t, handled)
+func (r reader) wantThirdSale(t *testing.T, b build) {
+	t.Helper()
+	if got := r.read(t, b, "--count", "1"); got != "till [sales/2]: paid\n" {
+		t.Errorf("the reader continues with %q", got)
+	}
+}
+
+func billingBehindBy(waiting uint64) node.Reader {
+	return node.Reader{Name: "billing", Filters: []string{"sales/#"}, Peer: "till", Waiting: waiting}
 }
 
 // awaitReader waits until the machine's peer lists this reader, and no other.

@@ -15,13 +15,19 @@ import (
 	"hearsay/peer/node"
 )
 
-// readersFilesOpen has `peer listen` of one release write each of the files beside a resume file. That of the other goes on there.
+// readersFilesOpen has `peer listen` of one release write each of the files beside a resume file. The peer and the command are then
+// upgraded, and the reader must continue.
 func readersFilesOpen(t *testing.T, first, second build) {
-	m := newLoneMachine(t)
-	m.start(t, second.peer)
-	t.Run("values", func(t *testing.T) { seenValuesOpen(t, m, first, second) })
-	t.Run("attempts", func(t *testing.T) { attemptsOpen(t, m, first, second) })
-	t.Run("since and idle", func(t *testing.T) { sinceAndIdleOpen(t, m, first, second) })
+	run := func(name string, check func(t *testing.T, m *machine, first, second build)) {
+		t.Run(name, func(t *testing.T) {
+			m := newLoneMachine(t)
+			m.start(t, first.peer)
+			check(t, m, first, second)
+		})
+	}
+	run("values", seenValuesOpen)
+	run("attempts", attemptsOpen)
+	run("since and idle", sinceAndIdleOpen)
 }
 
 func seenValuesOpen(t *testing.T, m *machine, first, second build) {
@@ -31,6 +37,7 @@ func seenValuesOpen(t *testing.T, m *machine, first, second build) {
 	kept.set(t, m, "v/changes", "1")
 	r.read(t, first, "--count", "2")
 
+	m.restartAs(t, second)
 	kept.set(t, m, "v/changes", "2")
 	if got := r.read(t, second, "--count", "1"); got != "lone [v/changes]: 2\n" {
 		t.Errorf("after the values that it has had, the reader prints %q", got)
@@ -49,6 +56,7 @@ func attemptsOpen(t *testing.T, m *machine, first, second build) {
 	awaitFile(t, attempt)
 	kill()
 
+	m.restartAs(t, second)
 	r.read(t, second, "--count", "1", "--exec", "echo $HEARSAY_ATTEMPT >'"+attempt+"'")
 	text, err := os.ReadFile(attempt)
 	must(t, err)
@@ -71,6 +79,7 @@ func sinceAndIdleOpen(t *testing.T, m *machine, first, second build) {
 	since, err := os.ReadFile(r.resume + ".since")
 	must(t, err)
 
+	m.restartAs(t, second)
 	m.post(t, node.Post{Topic: "rare", Text: []byte("second")})
 	if got := r.read(t, second, "--count", "1"); got != "lone [rare]: second\n" {
 		t.Errorf("the reader prints %q", got)

@@ -1,7 +1,7 @@
 //go:build unix
 
-// Package compat_test builds the programs of earlier releases from the repository's history, and checks that their peers and
-// their files work with today's. It needs no Docker.
+// Package compat_test builds the programs of earlier releases from the repository's history. It checks that today's programs open
+// what each of them has stored, and that today's peers work with those of 0.10.0 and later. It needs no Docker.
 package compat_test
 
 import (
@@ -19,22 +19,33 @@ import (
 	"hearsay/internal/testkit"
 )
 
-// releases must keep working, the oldest first. .ci/lib.sh names them too. A landing checks the last one.
+// releases have written data that must open, the oldest first. .ci/lib.sh names them too. A landing checks the last one.
+// Release 0.1 (5c728ae) stored only the lab's run folders. The lab's package report tests those with a folder that it wrote.
 var releases = []struct {
 	commit string
-	// run runs the checks that fit this release alone.
-	run func(t *testing.T, old, current build)
+	// stored checks that today's programs open each kind of data that the release writes.
+	stored func(t *testing.T, b builds)
+	// linked is true if today's peers accept the release as a neighbor, and at the other end of a bridge.
+	linked bool
 }{
-	{"d6d7fa9", withoutTopicsAndDisk},
-	{"812cfb3", withValuesInTheLog},
-	{"740f801", withMQTT},
-	{"4df0781a", withIndexes},
-	{"5f24790d", withGroupsAndBridges},
-	{"6c74dd13", withoutBundles},
-	{"06f02c6b", withBundlesAndBridgeNames},
-	{"d1380f84", withBundlesAndBridgeNames},
-	{"4d2d398f", withBundlesAndBridgeNames},
-	{"d4fcce47", withFloors},
+	{"d6d7fa9", withoutDisk, false},                // 0.2
+	{"812cfb3", withValuesInTheLog, false},         // 0.3.0
+	{"740f801", withValueFiles, false},             // 0.4.0
+	{"4df0781a", withIndexes, false},               // 0.5.0
+	{"5f24790d", withGroupsAndBridges, false},      // 0.6.0
+	{"6c74dd13", withoutBundles, false},            // 0.7.0
+	{"06f02c6b", withBundlesAndBridgeNames, false}, // 0.8.0
+	{"d1380f84", withBundlesAndBridgeNames, false}, // 0.9.0
+	{"4d2d398f", withBundlesAndBridgeNames, true},  // 0.10.0
+	{"d4fcce47", withFloors, true},                 // 0.11.0
+}
+
+// steppingStone is release 0.11.0, the last that links with all earlier ones. An older site is upgraded through it.
+const steppingStone = "d4fcce47"
+
+// builds are the programs that the checks of one release use.
+type builds struct {
+	old, stone, current build
 }
 
 // build is the peer and the lab of one commit.
@@ -57,124 +68,119 @@ func TestEarlierReleasesKeepWorking(t *testing.T) {
 	}
 	testkit.Slow(t)
 	current := compile(t, filepath.Join("..", ".."))
+	stone := compile(t, unpack(t, steppingStone))
 	t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // where peers leave notes
 	for i, release := range releases {
 		t.Run(release.commit, func(t *testing.T) {
 			if i < len(releases)-1 {
 				nightly.Only(t)
 			}
-			old := compile(t, unpack(t, release.commit))
-			everyRelease(t, old, current)
-			release.run(t, old, current)
+			b := builds{old: stone, stone: stone, current: current}
+			if release.commit != steppingStone {
+				b.old = compile(t, unpack(t, release.commit))
+			}
+			release.stored(t, b)
+			if release.linked {
+				inOneMesh(t, b)
+			} else {
+				beside(t, "an upgrade through 0.11.0", func(t *testing.T) { upgradeThroughTheStone(t, b) })
+			}
 		})
 	}
 }
 
-func everyRelease(t *testing.T, old, current build) {
+// inOneMesh checks what a rolling upgrade needs: peers and commands of the release work with today's.
+func inOneMesh(t *testing.T, b builds) {
+	old, current := b.old, b.current
 	beside(t, "rolling upgrade of an open mesh", func(t *testing.T) { rollingUpgrade(t, old, current, "") })
 	beside(t, "rolling upgrade of a keyed mesh", func(t *testing.T) {
-		keyFile := filepath.Join(t.TempDir(), "mesh.key")
-		must(t, os.WriteFile(keyFile, output(t, old.peer, "keygen"), 0o600))
+		keyFile := newKeyFile(t, old)
 		rollingUpgrade(t, old, current, keyFile)
 		doctorAmongOldPeers(t, old, current, keyFile)
 	})
+	b.upgrade(t, "rolling upgrade with data folders and values", rollingUpgradeWithFolders)
+	b.upgrade(t, "rolling upgrade of values that no log has", valuesOutliveTheLogs)
+	b.upgrade(t, "rolling upgrade of both ends of a bridge", bridgeEndsUpgradeInTurn)
 	beside(t, "the doctor among old peers", func(t *testing.T) { doctorAmongOldPeers(t, old, current, "") })
-	beside(t, "an old peer gets a saved log", func(t *testing.T) { anOldPeerGetsASavedLog(t, old, current) })
-	beside(t, "scenario files", func(t *testing.T) { scenarioFiles(t, old, current) })
-	beside(t, "run folders", func(t *testing.T) { runFolders(t, old, current) })
-}
-
-func withoutTopicsAndDisk(t *testing.T, old, current build) {
-	beside(t, "transient messages beside an old peer", func(t *testing.T) { transientBesideAnOldPeer(t, old, current) })
-	beside(t, "topics cross an old peer", func(t *testing.T) { topicsCrossAnOldPeer(t, old) })
-	t.Run("commands and peers of two releases", func(t *testing.T) { commandsFindPeersOfTheOtherRelease(t, old, current) })
-	beside(t, "an upgrade turns data folders on", func(t *testing.T) { upgradeTurnsDataOn(t, old, current) })
-}
-
-func withValuesInTheLog(t *testing.T, old, current build) {
-	withTopicsAndDisk(t, old, current)
-	beside(t, "transient messages beside an old peer", func(t *testing.T) { transientBesideAnOldPeer(t, old, current) })
-	beside(t, "old values move to files of their own", func(t *testing.T) { valuesMoveToTheirFiles(t, old, current) })
-}
-
-func withMQTT(t *testing.T, old, current build) {
-	withValueFiles(t, old, current)
-	beside(t, "a rollback of a large folder", func(t *testing.T) { aRollbackKeepsTheNewest(t, old, current) })
-	beside(t, "values fit an old peer", func(t *testing.T) { valuesFitAnOldPeer(t, old, current) })
-	beside(t, "MQTT sessions and wills in one mesh", func(t *testing.T) { mqttCrossesReleases(t, old, current, "$hearsay/session/+") })
-	beside(t, "a named reader in a rollback", func(t *testing.T) { aNamedReaderOutlivesARollback(t, old, current) })
-	beside(t, "copies", func(t *testing.T) { oldPeersAreNoCopies(t, old, current) })
-}
-
-func withIndexes(t *testing.T, old, current build) {
-	backNightly(t, "MQTT sessions and wills in one mesh", old, current, func(t *testing.T, dies, survives build) {
-		mqttCrossesReleases(t, dies, survives, "$hearsay/client/+/+")
-	})
-	withValueFiles(t, old, current)
-	backNightly(t, "indexes", old, current, indexesAreUsed)
-	backNightly(t, "a log is copied from the disk", old, current, aLogIsCopied)
-	bothWays(t, "named readers", old, current, namedReadersCross)
-	backNightly(t, "MQTT records of a killed peer", old, current, mqttRecordsOpen)
-	bothWays(t, "copies", old, current, copiesCross)
-	beside(t, "run folders of nodes", func(t *testing.T) { nodeRunFolders(t, old, current) })
-}
-
-func withGroupsAndBridges(t *testing.T, old, current build) {
-	withIndexes(t, old, current)
-	bothWays(t, "the records of a group", old, current, groupRecordsOpen)
-	beside(t, "members of two releases in one group", func(t *testing.T) { membersOfTwoReleasesShareAGroup(t, old, current) })
-	bothWays(t, "the records of a bridge", old, current, bridgeRecordsOpen)
-	beside(t, "a bridge moves", func(t *testing.T) { aBridgeMovesWithItsPosition(t, old, current) })
-	bothWays(t, "the records of machines", old, current, machineRecordsOpen)
-	beside(t, "a read by time hears from a distant peer", func(t *testing.T) { aDistantMachineAnswers(t, old, current) })
-	beside(t, "a replay of nodes", func(t *testing.T) { aReplayOpens(t, old, current) })
-}
-
-func withLettersAndHolds(t *testing.T, old, current build) {
-	withGroupsAndBridges(t, old, current)
-	bothWays(t, "dead letters of a bridge", old, current, bridgeLettersOpen)
-	bothWays(t, "dead letters of a shared subscription", old, current, shareLettersOpen)
-	bothWays(t, "segments with holds", old, current, holdsOpen)
-	bothWays(t, "an added filter of a group", old, current, anAddedFilterContinues)
-}
-
-func withBundlesAndBridgeNames(t *testing.T, old, current build) {
-	withLettersAndHolds(t, old, current)
-	bothWays(t, "bundles and a position that cites them", old, current, bundlesOpen)
-	bothWays(t, "the name and the far end of a bridge", old, current, aNamedBridgeContinues)
-	beside(t, "today's position with floors", func(t *testing.T) { floorsOpen(t, current, old) })
-}
-
-func withFloors(t *testing.T, old, current build) {
-	withBundlesAndBridgeNames(t, old, current)
-	beside(t, "the release's position with floors", func(t *testing.T) { floorsOpen(t, old, current) })
-}
-
-func withoutBundles(t *testing.T, old, current build) {
-	withLettersAndHolds(t, old, current)
-	beside(t, "a folded position", func(t *testing.T) { aFoldedPositionCrossesReleases(t, old, current) })
-	beside(t, "positions in a mixed mesh", func(t *testing.T) { positionsStayPlainBesideAnOldPeer(t, old, current) })
-}
-
-func withValueFiles(t *testing.T, old, current build) {
-	beside(t, "a consumer group", func(t *testing.T) { aGroupOutlivesItsMembersAtAnOldPeer(t, old) })
-	withTopicsAndDisk(t, old, current)
-	bothWays(t, "value files", old, current, valueFilesOpen)
-	bothWays(t, "MQTT sessions and large payloads", old, current, mqttStateOpens)
-	bothWays(t, "the files of readers", old, current, readersFilesOpen)
-	bothWays(t, "requests", old, current, requestsCross)
-}
-
-func withTopicsAndDisk(t *testing.T, old, current build) {
-	beside(t, "upgrade and rollback with data folders and values", func(t *testing.T) { upgradeAndRollBack(t, old, current) })
 	beside(t, "keys cross an old peer", func(t *testing.T) { keysCrossAnOldPeer(t, old) })
-	beside(t, "an old data folder opens whole", func(t *testing.T) { folderOpensWhole(t, old, current) })
-	beside(t, "an old peer opens today's data folder", func(t *testing.T) { folderOpensWhole(t, current, old) })
-	beside(t, "upgrade and rollback of values that no log has", func(t *testing.T) { valuesOutliveTheLogs(t, old, current) })
-	beside(t, "values cross a new peer between old ones", func(t *testing.T) { valuesCross(t, old, current) })
-	beside(t, "values cross an old peer between new ones", func(t *testing.T) { valuesCross(t, current, old) })
+	beside(t, "a consumer group", func(t *testing.T) { aGroupOutlivesItsMembersAtAnOldPeer(t, old) })
+	b.upgrade(t, "an old peer gets a saved log", anOldPeerGetsASavedLog)
+	b.upgrade(t, "members of two releases in one group", membersOfTwoReleasesShareAGroup)
+	b.upgrade(t, "a read by time hears from a distant peer", aDistantMachineAnswers)
+	b.bothWays(t, "values cross", valuesCross)
+	b.bothWays(t, "requests cross", requestsCross)
+	b.bothWays(t, "copies cross", copiesCross)
+	b.bothWays(t, "named readers cross", namedReadersCross)
+	b.bothWays(t, "bundles cross", bundlesCross)
+	b.backNightly(t, "MQTT sessions and wills cross", mqttCrossesReleases)
+	b.backNightly(t, "a log is copied from the disk", aLogIsCopied)
 	t.Run("old commands set and get values", func(t *testing.T) { commandsSetAndGetValues(t, old, current) })
 	t.Run("today's commands set and get old values", func(t *testing.T) { commandsSetAndGetValues(t, current, old) })
+}
+
+func withoutDisk(t *testing.T, b builds) {
+	b.upgrade(t, "scenario files", scenarioFiles)
+	b.upgrade(t, "run folders", runFolders)
+}
+
+func withDisk(t *testing.T, b builds) {
+	withoutDisk(t, b)
+	b.upgrade(t, "a data folder opens whole", folderOpensWhole)
+	b.upgrade(t, "an upgrade with all peers stopped", upgradeWithAllStopped)
+}
+
+func withValuesInTheLog(t *testing.T, b builds) {
+	withDisk(t, b)
+	b.upgrade(t, "old values move to files of their own", valuesMoveToTheirFiles)
+	beside(t, "logs with copies of values", func(t *testing.T) { copiesOfValuesOpen(t, b) })
+}
+
+func withValueFiles(t *testing.T, b builds) {
+	withDisk(t, b)
+	b.upgrade(t, "value files", valueFilesOpen)
+	b.upgrade(t, "MQTT sessions and large payloads", mqttStateOpens)
+	b.upgrade(t, "the files of readers", readersFilesOpen)
+}
+
+func withIndexes(t *testing.T, b builds) {
+	withValueFiles(t, b)
+	b.upgrade(t, "indexes", indexesAreUsed)
+	b.upgrade(t, "the records of named readers", namedReadersOpen)
+	b.upgrade(t, "MQTT records of a killed peer", mqttRecordsOpen)
+	b.upgrade(t, "run folders of nodes", nodeRunFolders)
+}
+
+func withGroupsAndBridges(t *testing.T, b builds) {
+	withIndexes(t, b)
+	b.upgrade(t, "the records of a group", groupRecordsOpen)
+	b.upgrade(t, "the records of a bridge", bridgeRecordsOpen)
+	b.upgrade(t, "a bridge moves", aBridgeMovesWithItsPosition)
+	b.upgrade(t, "the records of machines", machineRecordsOpen)
+	b.upgrade(t, "a replay of nodes", aReplayOpens)
+}
+
+func withLettersAndHolds(t *testing.T, b builds) {
+	withGroupsAndBridges(t, b)
+	b.upgrade(t, "dead letters of a bridge", bridgeLettersOpen)
+	b.upgrade(t, "dead letters of a shared subscription", shareLettersOpen)
+	b.upgrade(t, "segments with holds", holdsOpen)
+	b.upgrade(t, "an added filter of a group", anAddedFilterContinues)
+}
+
+func withoutBundles(t *testing.T, b builds) {
+	withLettersAndHolds(t, b)
+	beside(t, "a folded position", func(t *testing.T) { aRewrittenFoldedPositionOpens(t, b) })
+}
+
+func withBundlesAndBridgeNames(t *testing.T, b builds) {
+	withLettersAndHolds(t, b)
+	b.upgrade(t, "bundles and a position that cites them", bundlesOpen)
+	b.upgrade(t, "the name and the far end of a bridge", aNamedBridgeContinues)
+}
+
+func withFloors(t *testing.T, b builds) {
+	withBundlesAndBridgeNames(t, b)
+	b.upgrade(t, "a position with floors", floorsOpen)
 }
 
 // beside runs a check beside others, since most of each is waiting. Checks that set variables cannot.
@@ -185,16 +191,21 @@ func beside(t *testing.T, name string, check func(t *testing.T)) {
 	})
 }
 
-// bothWays runs a check as for an upgrade, and as for a rollback.
-func bothWays(t *testing.T, name string, old, current build, check func(t *testing.T, from, to build)) {
-	beside(t, name+" from the release", func(t *testing.T) { check(t, old, current) })
-	beside(t, name+" from today", func(t *testing.T) { check(t, current, old) })
+// upgrade runs a check from the release to today.
+func (b builds) upgrade(t *testing.T, name string, check func(t *testing.T, old, current build)) {
+	beside(t, name, func(t *testing.T) { check(t, b.old, b.current) })
 }
 
-// backNightly is bothWays for a slow check: a landing waits only for the upgrade.
-func backNightly(t *testing.T, name string, old, current build, check func(t *testing.T, from, to build)) {
-	bothWays(t, name, old, current, func(t *testing.T, from, to build) {
-		if from == current {
+// bothWays runs a check of a mixed mesh twice, with the roles of the two releases swapped.
+func (b builds) bothWays(t *testing.T, name string, check func(t *testing.T, from, to build)) {
+	beside(t, name+" from the release", func(t *testing.T) { check(t, b.old, b.current) })
+	beside(t, name+" from today", func(t *testing.T) { check(t, b.current, b.old) })
+}
+
+// backNightly is bothWays for a slow check: a landing waits only for the way from the release to today.
+func (b builds) backNightly(t *testing.T, name string, check func(t *testing.T, from, to build)) {
+	b.bothWays(t, name, func(t *testing.T, from, to build) {
+		if from == b.current {
 			nightly.Only(t)
 		}
 		check(t, from, to)

@@ -5,8 +5,6 @@ package compat_test
 import (
 	"encoding/json"
 	"fmt"
-	"os"
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -15,14 +13,8 @@ import (
 	"hearsay/peer/node/nodetest"
 )
 
-// hasRoster reports whether a build's peer keeps the records of machines, as from release 0.6.0 on.
-func (b build) hasRoster() bool {
-	_, err := os.Stat(filepath.Join(b.source, "peer", "node", "roster.go"))
-	return err == nil
-}
-
 // machineRecordsOpen has a peer of one release miss a machine. With that folder, a peer of the other release must still miss it, since
-// the same time. When the machine returns with the first release, it must take the mark off its record.
+// the same time. When the machine returns upgraded, it must take the mark off its record.
 func machineRecordsOpen(t *testing.T, writer, reader build) {
 	office := newSaver(t, "office")
 	office.start(t, writer.peer)
@@ -40,7 +32,7 @@ func machineRecordsOpen(t *testing.T, writer, reader build) {
 		t.Errorf("the peer misses %+v, and the earlier one missed %+v", after, before)
 	}
 
-	till.start(t, writer.peer)
+	till.start(t, reader.peer)
 	till.awaitLink(t)
 	office.awaitCompleteRead(t, reader)
 }

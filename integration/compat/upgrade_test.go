@@ -123,6 +123,13 @@ func endTraffic(t *testing.T, mesh []*machine) {
 	t.Logf("%d messages, each printed once by each other machine", total)
 }
 
+// newKeyFile returns a file with a key that the build has made.
+func newKeyFile(t *testing.T, b build) string {
+	keyFile := filepath.Join(t.TempDir(), "mesh.key")
+	must(t, os.WriteFile(keyFile, output(t, b.peer, "keygen"), 0o600))
+	return keyFile
+}
+
 func keyFlags(keyFile string) []string {
 	if keyFile == "" {
 		return nil
@@ -180,6 +187,21 @@ func (m *machine) stop(t *testing.T) {
 	err := m.process.Wait()
 	m.process = nil
 	must(t, err)
+}
+
+// restartAs stops the machine's peer, and starts that of a build.
+func (m *machine) restartAs(t *testing.T, b build) {
+	m.stop(t)
+	m.start(t, b.peer)
+	m.awaitAnswer(t)
+}
+
+func (m *machine) awaitAnswer(t *testing.T) {
+	t.Helper()
+	testkit.Succeeds(t, patience, m.name+" answers", func() error {
+		_, err := m.client.Status(t.Context())
+		return err
+	})
 }
 
 func (m *machine) kill(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -15,7 +16,7 @@ import (
 	"hearsay/peer/node"
 )
 
-// shortRetain is so short that values soon have no message, and only tables and copies carry them.
+// shortRetain is so short that values soon have no message, and only tables carry them.
 const shortRetain = 2 * time.Second
 
 // valuesCross has values go from peer to peer of one release, through one of the other. The ends never run at the same time.
@@ -52,7 +53,7 @@ func valuesCross(t *testing.T, ends, middle build) {
 	want.await(t, newEnd("last"), hub)
 }
 
-// valuesOutliveTheLogs upgrades a mesh until no log has a value, and rolls it back. The old peers then need copies.
+// valuesOutliveTheLogs upgrades a mesh whose logs soon have no value, so that its peers must compare their tables.
 func valuesOutliveTheLogs(t *testing.T, old, current build) {
 	mesh := newMesh(t, "")[:3]
 	for _, m := range mesh {
@@ -63,23 +64,19 @@ func valuesOutliveTheLogs(t *testing.T, old, current build) {
 		m.awaitLink(t)
 	}
 	want := values{}
-	replace := func(m *machine, step, program string, whileDown func()) {
-		want.set(t, m, step+"/"+m.name+"/before", "stays")
-		want.set(t, m, "doomed", step)
+	for _, m := range mesh {
+		want.set(t, m, m.name+"/before", "stays")
+		want.set(t, m, "doomed", m.name)
 		want.await(t, mesh...)
 		m.stop(t)
-		whileDown()
-		want.set(t, m.others(mesh)[0], step+"/"+m.name+"/during", "stays")
+		want.set(t, m.others(mesh)[0], m.name+"/during", "stays")
 		want.set(t, m.others(mesh)[0], "doomed", "")
-		m.start(t, program)
+		m.start(t, current.peer)
 		m.awaitLink(t)
 		want.await(t, mesh...)
 	}
 	for _, m := range mesh {
-		replace(m, "upgrade", current.peer, func() {})
-	}
-	for _, m := range mesh {
-		testkit.Succeeds(t, patience, "the copies end, and the log of "+m.name+" is empty", func() error {
+		testkit.Succeeds(t, patience, "the log of "+m.name+" is empty", func() error {
 			if retained := m.status(t).Messages.Retained; retained > 0 {
 				return fmt.Errorf("it has %d messages", retained)
 			}
@@ -87,8 +84,42 @@ func valuesOutliveTheLogs(t *testing.T, old, current build) {
 		})
 	}
 	want.await(t, mesh...)
-	for _, m := range mesh {
-		replace(m, "rollback", old.peer, func() { m.deleteLog(t) })
+}
+
+// copiesOfValuesOpen has release 0.11.0 run beside a peer of 0.3.0, for which values are published again before they expire. Both
+// logs then hold such copies. From each folder, today's peer must have the values, and must show a reader none of them twice.
+func copiesOfValuesOpen(t *testing.T, b builds) {
+	elder := newSaver(t, "elder")
+	elder.flags = append(elder.flags, "--retain", shortRetain.String())
+	elder.start(t, b.old.peer)
+	keeper := newSaver(t, "keeper")
+	keeper.join(elder)
+	keeper.start(t, b.stone.peer)
+	keeper.awaitLink(t)
+	want := values{}
+	want.set(t, elder, "of/elder", "stays")
+	want.set(t, keeper, "of/keeper", "stays")
+	want.await(t, elder, keeper)
+	testkit.Succeeds(t, patience, "the values are copied several times", func() error {
+		if retained := keeper.status(t).Messages.Retained; retained < 4*len(want) {
+			return fmt.Errorf("the log has %d messages", retained)
+		}
+		return nil
+	})
+	elder.stop(t)
+	keeper.stop(t)
+
+	for _, m := range []*machine{elder, keeper} {
+		output(t, b.current.peer, "data", "check", m.dataFolder()) // it exits with 1 for damage
+		m.start(t, b.current.peer)
+		want.await(t, m)
+		m.stop(t)
+	}
+	keeper.start(t, b.current.peer)
+	keeper.awaitAnswer(t)
+	history := newReader(t, keeper, "of/#").read(t, b.current, "--history", "--until", "now", "--allow-alone")
+	if got := slices.Sorted(strings.Lines(history)); !slices.Equal(got, []string{"elder [of/elder]: stays\n", "keeper [of/keeper]: stays\n"}) {
+		t.Errorf("the history is %q", history)
 	}
 }
 
@@ -109,7 +140,7 @@ func valuesMoveToTheirFiles(t *testing.T, old, current build) {
 			t.Errorf("it remembers %d deletions", got)
 		}
 		m.stop(t)
-		output(t, old.peer, "data", "check", m.dataFolder()) // it exits with 1 for damage
+		output(t, current.peer, "data", "check", m.dataFolder()) // it exits with 1 for damage
 		m.deleteLog(t)
 	}
 }
@@ -128,12 +159,8 @@ func valueFilesOpen(t *testing.T, writer, reader build) {
 
 	m.start(t, reader.peer)
 	want.await(t, m)
-	deletions := 1
-	if writer.hasRoster() && !reader.hasRoster() { // a release without the roster counts the other peer's goodbye
-		deletions++
-	}
-	if got := m.status(t).Values.Deletions; got != deletions {
-		t.Errorf("it remembers %d deletions, want %d", got, deletions)
+	if got := m.status(t).Values.Deletions; got != 1 {
+		t.Errorf("it remembers %d deletions, want 1", got)
 	}
 }
 
