@@ -1,8 +1,6 @@
 // Apiuse prints a Go program that uses every exported name of the module in a given folder, with explicit types. It covers
 // constants, variables, functions, types, fields and methods. .ci/apidiff generates that program from a release, and compiles
 // it against the current source to detect breaking changes.
-//
-// With -leaks it prints the fields and methods of internal types that are public all the same, one to a line.
 package main
 
 import (
@@ -22,7 +20,6 @@ import (
 func main() {
 	log.SetFlags(0)
 	log.SetPrefix("apiuse: ")
-	listLeaks := flag.Bool("leaks", false, "list the members of internal types that other modules can reach")
 	flag.Parse()
 	if flag.NArg() != 1 {
 		log.Fatal("name the folder of a module")
@@ -30,10 +27,6 @@ func main() {
 	public, err := load(flag.Arg(0))
 	if err != nil {
 		log.Fatal(err)
-	}
-	if *listLeaks {
-		fmt.Println(strings.Join(leaksOf(public), "\n"))
-		return
 	}
 	var p program
 	for _, pkg := range public {
