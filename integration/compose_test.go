@@ -18,7 +18,7 @@ import (
 
 	"hearsay/internal/nightly"
 	"hearsay/internal/testkit"
-	"hearsay/lab/watch"
+	"hearsay/lab/labtest"
 	"hearsay/peer/node"
 )
 
@@ -53,7 +53,7 @@ func TestCompose(t *testing.T) {
 
 	// The page can show the lab's hidden greeting, of which the peers report only spans.
 	eventually(t, patience, "the lab knows the path of its greeting", func() error {
-		var a watch.Account
+		var a labtest.Account
 		if err := page.get("/api/explain?message=hello+from+the+lab", &a); err != nil {
 			return err
 		}

@@ -8,8 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"hearsay/lab/control"
-	"hearsay/lab/watch"
+	"hearsay/lab/labtest"
 )
 
 // labPage is a lab in a container, by the port that it publishes.
@@ -27,11 +26,19 @@ func (l labPage) get(path string, into any) error {
 	return json.NewDecoder(r.Body).Decode(into)
 }
 
+// labStatus has the fields of the lab's answer to /api/status that the tests look at.
+type labStatus struct {
+	Peers   []labtest.PeerView
+	Links   []labtest.LinkView
+	Parts   [][]int
+	Figures labtest.Figures
+}
+
 // awaitPeers waits until so many live, as the lab sees it, and are one mesh.
 func (l labPage) awaitPeers(t *testing.T, n int) {
 	t.Helper()
 	eventually(t, patience, fmt.Sprintf("the lab sees a mesh of %d", n), func() error {
-		var s control.Status
+		var s labStatus
 		if err := l.get("/api/status", &s); err != nil {
 			return err
 		}
@@ -46,7 +53,7 @@ func (l labPage) awaitPeers(t *testing.T, n int) {
 func (l labPage) awaitTold(t *testing.T, text, from string, owed int) {
 	t.Helper()
 	eventually(t, patience, fmt.Sprintf("the lab knows how %q came to all", text), func() error {
-		var a watch.Account
+		var a labtest.Account
 		if err := l.get("/api/explain?message="+url.QueryEscape(text), &a); err != nil {
 			return err
 		}
@@ -68,7 +75,10 @@ func (l labPage) onlyWatches(t *testing.T) {
 	r, err := http.Post(l.url+"/api/fault", "application/json", strings.NewReader(`{"fault":"kill","peers":"3"}`))
 	must(t, "post", err)
 	defer r.Body.Close()
-	var e control.Error
+	var e struct {
+		Error string
+		Exit  int
+	}
 	if json.NewDecoder(r.Body).Decode(&e) != nil || r.StatusCode != http.StatusForbidden || e.Exit != 3 {
 		t.Errorf("a POST is answered %s %+v", r.Status, e)
 	}

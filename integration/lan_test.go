@@ -14,8 +14,8 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 	tcexec "github.com/testcontainers/testcontainers-go/exec"
 	"github.com/testcontainers/testcontainers-go/network"
+	"golang.org/x/sync/errgroup"
 
-	"hearsay/lab/fleet/base"
 	"hearsay/lab/labtest"
 	"hearsay/lab/tchearsay"
 )
@@ -53,7 +53,7 @@ func (l *lan) remove() {
 	terminate := func(c testcontainers.Container) error {
 		return testcontainers.TerminateContainer(c, testcontainers.StopTimeout(0))
 	}
-	if err := base.Each(l.containers, containersAtOnce, terminate); err != nil {
+	if err := forEachContainer(l.containers, terminate); err != nil {
 		l.t.Error(err)
 	}
 	reportCleanup(l.t, l.network.Remove(context.Background()))
@@ -111,7 +111,7 @@ func (m *mesh) Add(n int) []int {
 		m.started = append(m.started, nil)
 		numbers = append(numbers, len(m.started))
 	}
-	must(m.t, "start more peers", base.Each(numbers, containersAtOnce, func(number int) error {
+	must(m.t, "start more peers", forEachContainer(numbers, func(number int) error {
 		name := peerName(number)
 		p, err := tchearsay.Run(m.t.Context(), image, append(slices.Clone(m.options),
 			network.WithNetwork([]string{name, "peer"}, m.lan.network),
@@ -170,4 +170,14 @@ func (m *mesh) exec(peer int, env []string, command ...string) string {
 		m.t.Fatalf("%s: exit code %d:\n%s", what, code, stderr.String())
 	}
 	return stdout.String()
+}
+
+// forEachContainer calls do for all, for containersAtOnce at a time, and returns the first error.
+func forEachContainer[T any](all []T, do func(T) error) error {
+	var calls errgroup.Group
+	calls.SetLimit(containersAtOnce)
+	for _, one := range all {
+		calls.Go(func() error { return do(one) })
+	}
+	return calls.Wait()
 }

@@ -17,7 +17,6 @@ import (
 	"time"
 
 	"hearsay/internal/nightly"
-	"hearsay/lab/control"
 	"hearsay/peer/node"
 )
 
@@ -163,7 +162,7 @@ func (s *stack) keepAsking(until time.Time) (slowest time.Duration) {
 			_, err := s.jaeger.find(query{service: s.peers[0].service()}, 20)
 			return err
 		})
-		ask("the lab", func() error { return s.lab.get("/api/status", &control.Status{}) })
+		ask("the lab", func() error { return s.lab.get("/api/status", &labStatus{}) })
 	}
 	return slowest
 }

@@ -12,11 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/lab/fleet"
-	"hearsay/lab/fleet/docker"
 	"hearsay/lab/labtest"
 	"hearsay/lab/quantity"
-	"hearsay/lab/watch"
 
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
@@ -85,8 +82,8 @@ func measureForming(t *testing.T) {
 		m.Kill(1, 2, 3, 4, 5, 6)
 		m.Restart(1, 2, 3, 4, 5, 6)
 		m.WaitMeshed(30 * time.Second)
-		last := slices.MaxFunc(m.Peers(), func(a, b fleet.Peer) int { return a.Started.Compare(b.Started) }).Started
-		m.Watch.Read(func(model *watch.Model) {
+		last := slices.MaxFunc(m.Peers(), func(a, b labtest.Peer) int { return a.Started.Compare(b.Started) }).Started
+		m.Watch.Read(func(model *labtest.Model) {
 			_, since := model.Meshed()
 			formed = append(formed, since.Sub(last))
 		})
@@ -114,7 +111,7 @@ func (m *mesh) underFault(talkers []int, fault func()) (calm, longest time.Durat
 	time.Sleep(settle)
 	m.hush()
 	eventually(m.t, 30*time.Second, "every survivor has heard all", func() (err error) {
-		m.Watch.Read(func(model *watch.Model) {
+		m.Watch.Read(func(model *labtest.Model) {
 			if late := model.Late(); late != "" {
 				err = errors.New(late)
 			}
@@ -143,7 +140,7 @@ func measureKill(t *testing.T, n int) {
 		calm, longest = append(calm, c), append(longest, l)
 		var most time.Duration
 		for _, e := range m.Events() {
-			if e.Kind == fleet.Healed && e.At.After(begun) {
+			if e.Kind == labtest.Healed && e.At.After(begun) {
 				most = max(most, e.Took)
 			}
 		}
@@ -202,7 +199,9 @@ func measureIdle(t *testing.T) {
 	}
 	m.waitAllHeard(10 * time.Second)
 	time.Sleep(idleTime / 3)
-	network, _ := m.Fleet.(*docker.Fleet).Beside()
+	network, _ := m.Fleet.(interface {
+		Beside() (network string, labels map[string]string)
+	}).Beside()
 	nameOf := func(peer int) string { return fmt.Sprintf("%s-peer-%d-1", network, peer) }
 	stats := func(peer int) (s container.StatsResponse) {
 		r, err := engine.Client.ContainerStats(t.Context(), nameOf(peer), client.ContainerStatsOptions{})
@@ -238,7 +237,7 @@ func measureRedundancy(t *testing.T) {
 	m := startMeasured(t)
 	var redundancy []float64
 	for i := range *measureRuns {
-		say := func(n int) (c watch.Counters) {
+		say := func(n int) (c labtest.Counters) {
 			for next := time.Now(); n > 0; n-- {
 				m.Say(1+i%6, "a speech")
 				next = next.Add(10 * time.Millisecond)
@@ -246,7 +245,7 @@ func measureRedundancy(t *testing.T) {
 			}
 			m.waitAllHeard(30 * time.Second)
 			m.Watch.Poll(t.Context())
-			m.Watch.Read(func(model *watch.Model) { c = model.Totals() })
+			m.Watch.Read(func(model *labtest.Model) { c = model.Totals() })
 			return c
 		}
 		before := say(100) // until the tree is pruned

@@ -13,10 +13,9 @@ import (
 
 	"github.com/testcontainers/testcontainers-go"
 
-	"hearsay/lab/fleet"
 	"hearsay/lab/labtest"
 	"hearsay/lab/tchearsay"
-	"hearsay/lab/watch"
+	"hearsay/lab/topology"
 	"hearsay/peer/node"
 )
 
@@ -59,8 +58,8 @@ var byName = []string{"group=none", "join=peer"}
 
 // alive are the peers that can be asked, the root first.
 func (m *mesh) alive() (list []int) {
-	all := slices.DeleteFunc(m.Peers(), func(p fleet.Peer) bool { return !p.Alive || p.Paused })
-	slices.SortFunc(all, func(a, b fleet.Peer) int { return cmp.Compare(a.ID, b.ID) })
+	all := slices.DeleteFunc(m.Peers(), func(p labtest.Peer) bool { return !p.Alive || p.Paused })
+	slices.SortFunc(all, func(a, b labtest.Peer) int { return cmp.Compare(a.ID, b.ID) })
 	for _, p := range all {
 		list = append(list, p.Number)
 	}
@@ -131,9 +130,9 @@ func (m *mesh) waitAllHeard(within time.Duration) time.Duration {
 	ctx, cancel := context.WithTimeout(m.t.Context(), within)
 	defer cancel()
 	begun, missing := time.Now(), 0
-	if err := m.Watch.Until(ctx, func(model *watch.Model) bool { missing = model.Figures().Missing; return missing == 0 }); err != nil {
+	if err := m.Watch.Until(ctx, func(model *labtest.Model) bool { missing = model.Figures().Missing; return missing == 0 }); err != nil {
 		var late string
-		m.Watch.Read(func(model *watch.Model) { late = model.Late() })
+		m.Watch.Read(func(model *labtest.Model) { late = model.Late() })
 		m.t.Fatalf("%d deliveries are missing after %v: %s", missing, within, late)
 	}
 	return time.Since(begun)
@@ -145,10 +144,10 @@ func (m *mesh) stay(during time.Duration, parts ...[]int) {
 	ctx, cancel := context.WithTimeout(m.t.Context(), during)
 	defer cancel()
 	var got [][]int
-	if m.Watch.Until(ctx, func(model *watch.Model) bool {
+	if m.Watch.Until(ctx, func(model *labtest.Model) bool {
 		got = nil
 		for _, part := range model.Parts() {
-			got = append(got, slices.DeleteFunc(slices.Clone(part), func(n int) bool { return n >= fleet.FirstVisitor }))
+			got = append(got, slices.DeleteFunc(slices.Clone(part), func(n int) bool { return n >= labtest.FirstVisitor }))
 		}
 		return !reflect.DeepEqual(got, parts)
 	}) == nil {
@@ -158,16 +157,21 @@ func (m *mesh) stay(during time.Duration, parts ...[]int) {
 
 // meshed says what keeps peers from being one mesh that are known by their statuses alone, or nothing.
 func meshed(statuses []*node.Status) (why string) {
-	model, now := watch.NewModel(watch.Config{}), time.Now()
-	var peers []fleet.Peer
+	index := map[string]int{}
+	var whole topology.Mesh
 	for i, s := range statuses {
-		peers = append(peers, fleet.Peer{Number: i + 1, Name: s.Name, ID: s.ID, Alive: true, Run: 1, Started: now.Add(-time.Hour)})
+		index[s.ID] = i
+		whole.Peers = append(whole.Peers, topology.Peer{Name: s.Name, Running: true, Has: len(s.Links)})
 	}
-	model.Peers(now, peers)
-	for i, s := range statuses {
-		model.Status(model.Ask(now, i+1), s)
+	whole.Links = func(peer int) (links []topology.Link) {
+		back := func(l node.LinkStatus) bool { return l.ID == statuses[peer].ID }
+		for _, l := range statuses[peer].Links {
+			far, known := index[l.ID]
+			links = append(links, topology.Link{To: far, Agreed: known && slices.ContainsFunc(statuses[far].Links, back)})
+		}
+		return links
 	}
-	why, _ = model.Meshed()
+	why, _ = whole.Flaw()
 	return why
 }
 

@@ -6,7 +6,9 @@ import (
 	"io"
 	"net"
 	"net/url"
+	"runtime"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -14,8 +16,7 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 
 	"hearsay/internal/testkit"
-	"hearsay/lab/fleet"
-	"hearsay/lab/fleet/docker"
+	"hearsay/lab/labtest"
 	"hearsay/lab/tchearsay"
 	"hearsay/peer/api"
 	"hearsay/peer/keys"
@@ -84,6 +85,17 @@ func connectByMQTT(endpoint string) (err error) {
 	return nil
 }
 
+// failingTest records why it would have failed, and ends its goroutine as a test does.
+type failingTest struct {
+	*testing.T
+	failure string
+}
+
+func (f *failingTest) Fatalf(format string, args ...any) {
+	f.failure = fmt.Sprintf(format, args...)
+	runtime.Goexit()
+}
+
 func TestTheModuleSaysWhyAPeerCannotBeUsed(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
@@ -95,8 +107,11 @@ func TestTheModuleSaysWhyAPeerCannotBeUsed(t *testing.T) {
 	require.ErrorContains(t, err, "peer-1")
 	require.ErrorContains(t, err, "exited with code 2: peer: --links")
 
-	_, err = docker.Adopt(t.Context(), peers[0].GetContainerID())
-	require.ErrorContains(t, err, "must be running")
+	adopter := &failingTest{T: t}
+	var adopting sync.WaitGroup
+	adopting.Go(func() { labtest.Adopt(adopter, peers[0].GetContainerID()) })
+	adopting.Wait()
+	require.Contains(t, adopter.failure, "must be running")
 
 	key := testcontainers.ContainerFile{Reader: strings.NewReader(keys.Generate()), ContainerFilePath: "/run/secrets/mesh.key", FileMode: 0o444}
 	peers, err = tchearsay.RunMesh(t.Context(), image, 2, l.network, testcontainers.WithFiles(key))
@@ -124,7 +139,7 @@ func TestAnAdoptedPeerKeepsItsNumber(t *testing.T) {
 	require.NotEqual(t, before.ID, after[1].ID)
 	m.WaitHeard(m.Say(1, "welcome back"), patience)
 
-	require.ErrorIs(t, m.Fleet.Do(t.Context(), fleet.New(after, 1)), fleet.ErrCannot)
+	require.ErrorIs(t, m.Fleet.Do(t.Context(), labtest.Fault{Kind: labtest.StartPeer, Peers: []int{len(after) + 1}}), labtest.ErrCannot)
 	require.NoError(t, m.Fleet.Close())
 	state, err := second.State(t.Context())
 	require.NoError(t, err)

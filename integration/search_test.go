@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"hearsay/internal/nightly"
-	"hearsay/lab/watch"
+	"hearsay/lab/labtest"
 )
 
 // cutFor is longer than any exporter tries by itself.
@@ -41,7 +41,7 @@ func TestSearches(t *testing.T) {
 	s.docker.must(t, "docker", "exec", cut.id, "/peer", "send", "--title", "hello")
 
 	eventually(t, patience, "the lab knows how long the message took", func() error {
-		var a watch.Account
+		var a labtest.Account
 		if err := s.lab.get("/api/explain?message="+url.QueryEscape(sent.ID), &a); err != nil {
 			return err
 		}

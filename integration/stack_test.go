@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"hearsay/internal/core/wire"
-	"hearsay/lab/control"
 	"hearsay/peer/api"
 	"hearsay/peer/node"
 	"hearsay/peer/telemetry"
@@ -43,7 +42,7 @@ func startStack(t *testing.T, name string, peers int) *stack {
 func (s *stack) awaitMesh(peers int) {
 	s.t.Helper()
 	eventually(s.t, 4*patience, fmt.Sprintf("the lab sees a mesh of %d", peers), func() error {
-		var status control.Status
+		var status labStatus
 		if err := s.lab.get("/api/status", &status); err != nil {
 			return err
 		}

@@ -12,13 +12,12 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/lab/fleet"
+	"hearsay/lab/labtest"
 	"hearsay/lab/quantity"
-	"hearsay/lab/watch"
 )
 
 // state returns what a page gets when it opens.
-func (l labPage) state() (state watch.State, err error) {
+func (l labPage) state() (state labtest.State, err error) {
 	response, err := (&http.Client{Timeout: patience}).Get(l.url + "/api/stream")
 	if err != nil {
 		return state, err
@@ -129,13 +128,13 @@ func (a *audit) checkFaults() error {
 
 // checkCauses wants no heal to be blamed on a fault if a later one took away a peer whose link it
 // replaced.
-func checkCauses(state *watch.State) error {
+func checkCauses(state *labtest.State) error {
 	for _, h := range state.Heals {
 		for _, f := range state.Faults {
 			lostIt := slices.ContainsFunc(f.Peers, func(n int) bool { return slices.Contains(h.Lost, peerName(n)) })
 			// The lab dates a silence up to a second early, and the neighbors notice after three.
 			followed := h.At-h.Took > f.At+quantity.MS(time.Second)
-			breaks := watch.Aftermath{Kind: f.Kind}.Breaks()
+			breaks := labtest.Aftermath{Kind: f.Kind}.Breaks()
 			if h.Fault != 0 && h.Fault < f.Number && breaks && lostIt && followed {
 				return fmt.Errorf("%+v is blamed on a fault before %q", h, f.Title)
 			}
@@ -145,7 +144,7 @@ func checkCauses(state *watch.State) error {
 }
 
 // checkLogLine wants the fault's result in the line that has the address of its trace.
-func checkLogLine(f watch.Fault, log string) error {
+func checkLogLine(f labtest.FaultView, log string) error {
 	result := regexp.MustCompile(`^(it|they) `).ReplaceAllString(f.Text, "")
 	log = regexp.MustCompile(` without peer-\d(, peer-\d)*`).ReplaceAllString(log, "")
 	for line := range strings.Lines(log) {
@@ -157,7 +156,7 @@ func checkLogLine(f watch.Fault, log string) error {
 }
 
 // checkFaultTrace compares the title and the sentence of a fault with the spans of its trace.
-func checkFaultTrace(f watch.Fault, trace Trace) error {
+func checkFaultTrace(f labtest.FaultView, trace Trace) error {
 	var title, fault Span
 	diallers := map[string]bool{}
 	for _, s := range trace.Spans {
@@ -180,8 +179,8 @@ func checkFaultTrace(f watch.Fault, trace Trace) error {
 }
 
 // checkNewLinks wants "healed" only where lost links were replaced, and the right count of dialers.
-func checkNewLinks(f watch.Fault, diallers int) error {
-	returned := !watch.Aftermath{Kind: f.Kind}.Breaks() && len(f.Peers) > 0
+func checkNewLinks(f labtest.FaultView, diallers int) error {
+	returned := !labtest.Aftermath{Kind: f.Kind}.Breaks() && len(f.Peers) > 0
 	counted := strings.Contains(f.Text, quantity.Count(diallers, "peer")+" opened")
 	switch {
 	case strings.HasPrefix(f.Text, "healed") && (returned || diallers == 0):
@@ -192,7 +191,7 @@ func checkNewLinks(f watch.Fault, diallers int) error {
 	return nil
 }
 
-func checkTime(f watch.Fault, lasts time.Duration) error {
+func checkTime(f labtest.FaultView, lasts time.Duration) error {
 	found := regexp.MustCompile(`(?:healed in|about|whole after) ([\d.]+) (m?s)`).FindStringSubmatch(f.Text)
 	if found == nil {
 		return nil
@@ -205,14 +204,14 @@ func checkTime(f watch.Fault, lasts time.Duration) error {
 }
 
 // checkBeginning wants a kill to begin with its first effect, and not with the request to Docker.
-func checkBeginning(f watch.Fault, trace Trace) error {
+func checkBeginning(f labtest.FaultView, trace Trace) error {
 	var noticed []float64
 	for _, s := range trace.Spans {
 		if ms, err := strconv.ParseFloat(s.tag("hearsay.noticed_ms"), 64); err == nil {
 			noticed = append(noticed, ms)
 		}
 	}
-	if f.Kind == fleet.Kill && !f.Observed && len(noticed) > 0 && slices.Min(noticed) > 1 {
+	if f.Kind == labtest.Kill && !f.Observed && len(noticed) > 0 && slices.Min(noticed) > 1 {
 		return fmt.Errorf("%v ms pass before a neighbor notices", slices.Min(noticed))
 	}
 	return nil

@@ -13,9 +13,7 @@ import (
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 
-	"hearsay/lab/control"
-	"hearsay/lab/fleet/base"
-	"hearsay/lab/watch"
+	"hearsay/lab/labtest"
 )
 
 // truth is what Docker and the peers themselves say, in the order of the peers' numbers.
@@ -57,7 +55,7 @@ func (a *audit) readTruth() (all truth, err error) {
 		all = append(all, p)
 	}
 	slices.SortFunc(all, func(p, q *truePeer) int { return p.number - q.number })
-	return all, base.Each(all, containersAtOnce, func(p *truePeer) error {
+	return all, forEachContainer(all, func(p *truePeer) error {
 		if p.is == paused || p.is == ended {
 			return nil
 		}
@@ -71,14 +69,14 @@ func (a *audit) readTruth() (all truth, err error) {
 
 // checkTopology compares the lab's peers, links and parts with the true ones.
 func (a *audit) checkTopology(all truth) error {
-	var status control.Status
+	var status labStatus
 	if err := a.lab.get("/api/status", &status); err != nil {
 		return err
 	}
 	return errors.Join(a.checkPeers(all, status.Peers), checkLinks(all, &status), a.checkParts(all, status.Parts))
 }
 
-func (a *audit) checkPeers(all truth, views []watch.PeerView) error {
+func (a *audit) checkPeers(all truth, views []labtest.PeerView) error {
 	want := map[int]string{}
 	for _, p := range all {
 		visible := a.socket || a.seen[p.number] // Without the socket, the lab finds only peers that answer.
@@ -105,7 +103,7 @@ func (a *audit) checkPeers(all truth, views []watch.PeerView) error {
 	return nil
 }
 
-func checkLinks(all truth, status *control.Status) error {
+func checkLinks(all truth, status *labStatus) error {
 	var want, got []string
 	for _, p := range all {
 		for _, l := range p.status.Links {
@@ -152,7 +150,7 @@ func (a *audit) checkDeliveries(all truth) error {
 		return err
 	}
 	for i, id := range a.sent {
-		var account watch.Account
+		var account labtest.Account
 		if err := a.lab.get("/api/explain?message="+url.QueryEscape(id), &account); err != nil {
 			return err
 		}
@@ -165,7 +163,7 @@ func (a *audit) checkDeliveries(all truth) error {
 		}
 	}
 	// The lab says that each connected peer has each message.
-	return base.Each(connected, containersAtOnce, func(p replica) error {
+	return forEachContainer(connected, func(p replica) error {
 		log, err := a.docker.run(a.t.Context(), "docker", "exec", p.id, "/peer", "listen", "--json", "--since", "1h", "--until", "now")
 		for _, id := range a.sent {
 			if err == nil && !strings.Contains(log, strconv.Quote(id)) {
@@ -177,9 +175,12 @@ func (a *audit) checkDeliveries(all truth) error {
 }
 
 // checkCounted wants each process to count that ran when the message was sent, and has it now.
-func checkCounted(account *watch.Account, connected []replica, alive []string) error {
+func checkCounted(account *labtest.Account, connected []replica, alive []string) error {
 	for _, p := range connected {
-		counted := slices.ContainsFunc(account.Tree, func(t watch.Telling) bool { return t.Peer == p.number && !t.Extra })
+		counted := false
+		for _, told := range account.Tree {
+			counted = counted || told.Peer == p.number && !told.Extra
+		}
 		if slices.Contains(alive, p.status.ID) && !counted {
 			return fmt.Errorf("%s was running and has it, but is not counted", p.status.Name)
 		}
@@ -187,15 +188,20 @@ func checkCounted(account *watch.Account, connected []replica, alive []string) e
 	return nil
 }
 
-func checkAccount(account *watch.Account, connected []replica, page []watch.MessageView) error {
+func checkAccount(account *labtest.Account, connected []replica, page []labtest.MessageView) error {
 	for _, p := range connected {
-		excused := slices.ContainsFunc(account.Others, func(o watch.Other) bool { return o.Peer == p.number && !o.Fetched })
-		missing := slices.ContainsFunc(account.Missing, func(m watch.Missing) bool { return m.Peer == p.number })
+		excused, missing := false, false
+		for _, other := range account.Others {
+			excused = excused || other.Peer == p.number && !other.Fetched
+		}
+		for _, lacking := range account.Missing {
+			missing = missing || lacking.Peer == p.number
+		}
 		if excused || missing || len(account.Held) < p.number || account.Held[p.number-1] != 'h' {
 			return fmt.Errorf("the lab does not say that %s has it (%s)", p.status.Name, account.Held)
 		}
 	}
-	same := func(m watch.MessageView) bool {
+	same := func(m labtest.MessageView) bool {
 		return m.ID == account.ID && m.Heard == account.Heard && m.Owed == account.Owed && m.Took == account.TookMS
 	}
 	if !slices.ContainsFunc(page, same) {

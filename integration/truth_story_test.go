@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"hearsay/internal/testkit"
-	"hearsay/lab/watch"
+	"hearsay/lab/labtest"
 )
 
 // A lab without the socket can only guess what happened. These orders of commands invite a wrong
@@ -49,8 +49,8 @@ func (a *audit) dialledBy(peer int) int {
 	a.t.Helper()
 	state, err := a.lab.state()
 	must(a.t, "read the lab's links", err)
-	if i := slices.IndexFunc(state.Links, func(l watch.Link) bool { return l.From == peer }); i >= 0 {
+	if i := slices.IndexFunc(state.Links, func(l labtest.LinkView) bool { return l.From == peer }); i >= 0 {
 		return state.Links[i].To
 	}
-	return state.Links[slices.IndexFunc(state.Links, func(l watch.Link) bool { return l.To == peer })].From
+	return state.Links[slices.IndexFunc(state.Links, func(l labtest.LinkView) bool { return l.To == peer })].From
 }

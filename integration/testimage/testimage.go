@@ -22,7 +22,7 @@ import (
 	"github.com/moby/moby/api/types/build"
 	"github.com/moby/moby/client"
 
-	"hearsay/lab/fleet/docker"
+	"hearsay/internal/dockerhost"
 )
 
 // removeWithin is how long the engine may take to remove an image.
@@ -53,7 +53,7 @@ func Build(ctx context.Context, program string) (name string, remove func(), err
 
 // exists reports whether the engine has the image. If the engine does not answer, building the image says why.
 func exists(ctx context.Context, name string) bool {
-	c, err := docker.NewClient()
+	c, err := dockerhost.NewClient()
 	if err != nil {
 		return false
 	}
@@ -74,7 +74,7 @@ type File struct {
 
 // Make makes an image of files, which have a Dockerfile among them, by the stage of that name; empty is the last.
 func Make(ctx context.Context, name, stage string, files []File) error {
-	c, err := docker.NewClient()
+	c, err := dockerhost.NewClient()
 	if err != nil {
 		return err
 	}
@@ -159,7 +159,7 @@ func fileSystem(ctx context.Context, program string) ([]File, error) {
 
 // Remove removes an image.
 func Remove(name string) {
-	c, err := docker.NewClient()
+	c, err := dockerhost.NewClient()
 	if err != nil {
 		return
 	}

@@ -58,3 +58,6 @@ func (r *Recorder) Spans() *tracepb.ResourceSpans {
 	known.Scope, known.SchemaUrl = of.ScopeSpans[0].Scope, of.ScopeSpans[0].SchemaUrl
 	return &tracepb.ResourceSpans{Resource: of.Resource, ScopeSpans: []*tracepb.ScopeSpans{known}, SchemaUrl: of.SchemaUrl}
 }
+
+// OmitRoutineDials gives no span to a handshake that changes nothing, as PEER_TRACE_DIALS=changes does.
+func (r *Recorder) OmitRoutineDials() { r.spans.routine = &routineDials{} }

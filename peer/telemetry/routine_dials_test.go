@@ -15,7 +15,7 @@ import (
 // recordChanges returns a Recorder that behaves as with PEER_TRACE_DIALS=changes.
 func recordChanges() *Recorder {
 	r := NewRecorder(me)
-	r.spans.routine = &routineDials{}
+	r.OmitRoutineDials()
 	return r
 }
 

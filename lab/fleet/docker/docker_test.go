@@ -21,6 +21,7 @@ import (
 	"go.uber.org/goleak"
 
 	"hearsay/integration/testimage"
+	"hearsay/internal/dockerhost"
 	"hearsay/internal/testkit"
 	"hearsay/lab/fleet"
 	"hearsay/lab/fleet/docker"
@@ -53,7 +54,7 @@ func engine(t *testing.T) *client.Client {
 	if testing.Short() {
 		t.Skip("-short needs no Docker")
 	}
-	c, err := docker.NewClient()
+	c, err := dockerhost.NewClient()
 	if err == nil {
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()

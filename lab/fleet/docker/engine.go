@@ -12,6 +12,7 @@ import (
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/client"
 
+	"hearsay/internal/dockerhost"
 	"hearsay/lab/fleet"
 	"hearsay/lab/fleet/role"
 )
@@ -35,7 +36,7 @@ const (
 const connectWithin = 10 * time.Second
 
 func dial(ctx context.Context) (*client.Client, error) {
-	docker, err := NewClient()
+	docker, err := dockerhost.NewClient()
 	if err != nil {
 		return nil, err
 	}

@@ -1,4 +1,4 @@
-package telemetry
+package otlp
 
 import (
 	"maps"
@@ -7,17 +7,19 @@ import (
 
 	"hearsay/internal/core/member/overlay"
 	"hearsay/lab/sim"
+	"hearsay/peer/telemetry"
 )
 
 // meshSpans makes the spans of a simulated mesh, as with PEER_TRACE_DIALS=changes.
 type meshSpans struct {
-	peers             map[*sim.Host]*Recorder
+	peers             map[*sim.Host]*telemetry.Recorder
 	handshakes, links int
 }
 
 func (m *meshSpans) Observe(_ *sim.World, h *sim.Host, o *sim.Observation) {
 	if m.peers[h] == nil {
-		m.peers[h] = recordChanges()
+		m.peers[h] = telemetry.NewRecorder(telemetry.Resource{Name: "peer"})
+		m.peers[h].OmitRoutineDials()
 	}
 	switch r := m.peers[h]; {
 	case o.Overlay != nil:
@@ -40,7 +42,13 @@ func (m *meshSpans) take() map[string]int {
 	spans := map[string]int{}
 	for _, r := range m.peers {
 		for _, span := range r.Spans().ScopeSpans[0].Spans {
-			spans[span.Name+" "+textOf(span, "hearsay.outcome")]++
+			outcome := ""
+			for _, attribute := range span.Attributes {
+				if attribute.Key == "hearsay.outcome" {
+					outcome = attribute.Value.GetStringValue()
+				}
+			}
+			spans[span.Name+" "+outcome]++
 		}
 		r.Forget()
 	}
@@ -53,7 +61,7 @@ func (m *meshSpans) take() map[string]int {
 func startMesh(config sim.Config, peers int) (w *sim.World, hosts []*sim.Host, spans *meshSpans) {
 	config.Sampled = true
 	w = sim.New(config)
-	spans = &meshSpans{peers: map[*sim.Host]*Recorder{}}
+	spans = &meshSpans{peers: map[*sim.Host]*telemetry.Recorder{}}
 	w.Watch(spans)
 	for range peers {
 		h := w.Add(sim.Options{})

@@ -1,4 +1,4 @@
-package docker_test
+package dockerhost_test
 
 import (
 	"crypto/sha256"
@@ -13,7 +13,7 @@ import (
 
 	"github.com/moby/moby/client"
 
-	"hearsay/lab/fleet/docker"
+	"hearsay/internal/dockerhost"
 )
 
 func writeFile(t *testing.T, path, text string) {
@@ -55,7 +55,7 @@ func TestTheEngineIsThatOfTheDockerCommand(t *testing.T) {
 		writeFile(t, filepath.Join(dir, "config.json"), test.config)
 		t.Setenv("DOCKER_CONTEXT", test.context)
 		t.Setenv("DOCKER_HOST", test.host)
-		c, err := docker.NewClient()
+		c, err := dockerhost.NewClient()
 		got := fmt.Sprint(err)
 		if err == nil {
 			got = c.DaemonHost()
@@ -76,7 +76,7 @@ func TestAContextBringsItsCertificates(t *testing.T) {
 	t.Setenv("DOCKER_CONFIG", dir)
 	t.Setenv("DOCKER_CONTEXT", "secure")
 	t.Setenv("DOCKER_HOST", "")
-	c, err := docker.NewClient()
+	c, err := dockerhost.NewClient()
 	if err != nil {
 		t.Fatal(err)
 	}

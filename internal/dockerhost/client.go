@@ -1,16 +1,14 @@
-package docker
+package dockerhost
 
 import (
 	"github.com/moby/moby/client"
-
-	"hearsay/internal/dockerhost"
 )
 
 // NewClient returns a client for the Docker daemon that the docker command would use. That is the daemon in
 // DOCKER_HOST, or else the daemon of the current Docker context. Docker Desktop, Colima and rootless Docker are usually
 // reachable only through a context.
 func NewClient() (*client.Client, error) {
-	current, err := dockerhost.CurrentContext()
+	current, err := CurrentContext()
 	if err != nil {
 		return nil, err
 	}
