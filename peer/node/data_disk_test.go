@@ -14,7 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/segment"
 )
 
 // machine is a data folder whose disk can fail, stall and lose its power, and the log of the nodes that use it.

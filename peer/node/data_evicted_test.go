@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/segment"
 )
 
 // startSmall starts a node with the smallest log.

@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/segment"
 )
 
 func TestAFailingDiskAcknowledgesNothingAndRecovers(t *testing.T) {

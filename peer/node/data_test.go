@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/segment"
 )
 
 func TestABlackoutLosesNothingThatWasAcknowledged(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 
 	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/log/journaltest"
-	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/segment"
 	"hearsay/internal/core/wire"
 )
 

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/log/journal"
-	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/segment"
 )
 
 // At a peer with a folder, most of the log is in files. Push and backfill read those in pages, by

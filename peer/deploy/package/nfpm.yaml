@@ -28,7 +28,7 @@ contents:
   - {src: README.md, dst: /usr/share/doc/hearsay/README.md, file_info: *text}
   - {src: SECURITY.md, dst: /usr/share/doc/hearsay/SECURITY.md, file_info: *text}
   - {src: integration/nemesis/README.md, dst: /usr/share/doc/hearsay/integration/nemesis/README.md, file_info: *text}
-  - {src: internal/core/log/segment/README.md, dst: /usr/share/doc/hearsay/internal/core/log/segment/README.md, file_info: *text}
+  - {src: internal/core/segment/README.md, dst: /usr/share/doc/hearsay/internal/core/segment/README.md, file_info: *text}
   - {src: lab/README.md, dst: /usr/share/doc/hearsay/lab/README.md, file_info: *text}
   - {src: lab/control/README.md, dst: /usr/share/doc/hearsay/lab/control/README.md, file_info: *text}
   - {src: lab/internal/maelstrom/README.md, dst: /usr/share/doc/hearsay/lab/internal/maelstrom/README.md, file_info: *text}

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/kv/values"
-	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/segment"
 	"hearsay/internal/core/wire"
 )
 

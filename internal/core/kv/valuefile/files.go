@@ -4,8 +4,8 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"hearsay/internal/core/log/segment"
 	"hearsay/internal/core/planted"
+	"hearsay/internal/core/segment"
 )
 
 // Folder is the name of the files' folder within a data folder.

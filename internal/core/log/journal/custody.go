@@ -3,8 +3,8 @@ package journal
 import (
 	"time"
 
-	"hearsay/internal/core/log/segment"
 	"hearsay/internal/core/log/timing"
+	"hearsay/internal/core/segment"
 	"hearsay/internal/core/wire"
 )
 

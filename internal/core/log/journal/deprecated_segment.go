@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/segment"
 )
 
 // Package segment implements the files of a data folder, but it is internal. The aliases in this

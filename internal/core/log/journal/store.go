@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"hearsay/internal/core/log/loss"
-	"hearsay/internal/core/log/segment"
 	"hearsay/internal/core/log/timing"
+	"hearsay/internal/core/segment"
 )
 
 // store has the messages that a log retains, and their origins. A message is retained if it is in

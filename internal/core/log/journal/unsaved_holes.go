@@ -3,7 +3,7 @@ package journal
 import (
 	"slices"
 
-	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/segment"
 )
 
 // When a disk fails or hangs, memory fills with unsaved messages, and the oldest are evicted. After

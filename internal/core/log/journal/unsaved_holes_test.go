@@ -9,7 +9,7 @@ import (
 
 	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/log/journaltest"
-	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/segment"
 )
 
 // smallMemory contains about 15 messages.

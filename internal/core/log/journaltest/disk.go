@@ -4,7 +4,7 @@ import (
 	"io"
 	"io/fs"
 
-	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/segment"
 )
 
 // disk is an in-memory segment.Disk. It never loses data that it has accepted, even without a sync.

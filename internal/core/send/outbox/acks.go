@@ -4,8 +4,8 @@ import (
 	"errors"
 	"slices"
 
-	"hearsay/internal/core/log/segment"
 	"hearsay/internal/core/planted"
+	"hearsay/internal/core/segment"
 )
 
 const (

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/segment"
 )
 
 func TestCallersAreAcknowledgedAfterOneSharedSync(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/internal/core/log/segment"
 	"hearsay/internal/core/planted"
+	"hearsay/internal/core/segment"
 	"hearsay/internal/core/wire"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/segment"
 	"hearsay/internal/core/wire"
 )
 

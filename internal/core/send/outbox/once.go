@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/segment"
 )
 
 // acceptUnlessRetry calls accept and remembers the post's key, unless the post is a retry.

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"hearsay/internal/core/log/journal"
-	"hearsay/internal/core/log/segment"
 	"hearsay/internal/core/planted"
+	"hearsay/internal/core/segment"
 	"hearsay/internal/core/wire"
 )
 

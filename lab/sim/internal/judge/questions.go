@@ -6,9 +6,9 @@ import (
 
 	"hearsay/internal/core/log/bundle"
 	"hearsay/internal/core/log/journal"
-	files "hearsay/internal/core/log/segment"
 	"hearsay/internal/core/member/presence"
 	"hearsay/internal/core/mesh"
+	files "hearsay/internal/core/segment"
 	"hearsay/internal/core/wire"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	files "hearsay/internal/core/log/segment"
+	files "hearsay/internal/core/segment"
 	"hearsay/internal/core/wire"
 	"hearsay/lab/quantity"
 )

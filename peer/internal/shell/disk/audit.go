@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/log/lack"
-	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/segment"
 )
 
 // AuditRemedy says what to do about a folder that has lost files.

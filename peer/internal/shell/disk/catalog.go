@@ -3,7 +3,7 @@ package disk
 import (
 	"slices"
 
-	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/segment"
 )
 
 // Catalog returns the current list of the messages on disk.

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/segment"
 )
 
 // remindEvery is how often the error about a failing disk is logged again.

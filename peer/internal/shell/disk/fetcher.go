@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/log/journal"
-	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/segment"
 )
 
 const (

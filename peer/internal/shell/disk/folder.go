@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/segment"
 	"hearsay/peer/internal/sys/filelock"
 )
 

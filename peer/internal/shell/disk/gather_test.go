@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/segment"
 )
 
 const syncTakes = time.Millisecond

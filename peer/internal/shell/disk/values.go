@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/kv/valuefile"
-	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/segment"
 )
 
 // valueSlot passes kept (retained) values from the event loop to the writer goroutine, which saves

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/kv/valuefile"
-	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/segment"
 	"hearsay/internal/core/send/outbox"
 )
 

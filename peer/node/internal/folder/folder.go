@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"hearsay/internal/core/log/journal"
-	"hearsay/internal/core/log/segment"
 	"hearsay/internal/core/plumtree"
+	"hearsay/internal/core/segment"
 	"hearsay/internal/core/send/outbox"
 	"hearsay/peer/internal/shell/disk"
 	"hearsay/peer/internal/shell/sending"

@@ -7,7 +7,7 @@ import (
 
 	"hearsay/internal/core/kv/valuefile"
 	"hearsay/internal/core/log/journal"
-	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/segment"
 	"hearsay/peer/internal/shell/disk"
 	"hearsay/peer/node/internal/shell"
 )

@@ -9,7 +9,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/segment"
 	"hearsay/peer/api"
 	"hearsay/peer/cli/internal/display"
 	"hearsay/peer/cli/internal/iostreams"

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/segment"
 	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/cli/internal/settings"
 	"hearsay/peer/internal/shell/disk"

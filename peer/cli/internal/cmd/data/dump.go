@@ -5,7 +5,7 @@ import (
 	"cmp"
 	"fmt"
 
-	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/segment"
 	"hearsay/internal/core/wire"
 	"hearsay/peer/api"
 	"hearsay/peer/cli/internal/cmdflag"

@@ -14,7 +14,7 @@ import (
 
 	"hearsay/internal/core/kv/valuefile"
 	"hearsay/internal/core/kv/values"
-	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/segment"
 	"hearsay/internal/core/wire"
 	"hearsay/peer/internal/shell/disk"
 )
