@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"hearsay/integration/internal/manual"
-	"hearsay/integration/testimage"
 	"hearsay/internal/nightly"
+	"hearsay/internal/testimage"
 	"hearsay/internal/testkit"
 )
 

@@ -8,8 +8,8 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 	"github.com/testcontainers/testcontainers-go/wait"
 
-	"hearsay/integration/testimage"
 	"hearsay/internal/nightly"
+	"hearsay/internal/testimage"
 )
 
 // The images that `docker compose build` makes of the Dockerfiles as they are. It takes minutes, so it is for the nightly

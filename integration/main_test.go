@@ -26,7 +26,7 @@ import (
 	"github.com/testcontainers/testcontainers-go/log"
 
 	"hearsay/integration/internal/testengine"
-	"hearsay/integration/testimage"
+	"hearsay/internal/testimage"
 	"hearsay/internal/testkit"
 	"hearsay/lab/labtest"
 )

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/labtest"
-	"hearsay/lab/quantity"
 
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"

@@ -13,9 +13,9 @@ import (
 
 	"github.com/testcontainers/testcontainers-go"
 
+	"hearsay/internal/topology"
 	"hearsay/lab/labtest"
 	"hearsay/lab/tchearsay"
-	"hearsay/lab/topology"
 	"hearsay/peer/node"
 )
 

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/labtest"
-	"hearsay/lab/quantity"
 )
 
 // state returns what a page gets when it opens.

@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"time"
 
+	"hearsay/internal/quantity"
+	"hearsay/internal/units"
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
-	"hearsay/peer/units"
 )
 
 // maxFor bounds how long a churn or a blackout lasts.

@@ -17,12 +17,12 @@ import (
 	"go.uber.org/goleak"
 
 	"hearsay/internal/nightly"
+	"hearsay/internal/quantity"
 	"hearsay/internal/testkit"
 	"hearsay/lab/control"
 	"hearsay/lab/fleet"
 	"hearsay/lab/fleet/local"
 	"hearsay/lab/labtest"
-	"hearsay/lab/quantity"
 	"hearsay/peer/api"
 )
 

@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/control"
 	"hearsay/lab/fleet"
 	"hearsay/lab/labtest"
-	"hearsay/lab/quantity"
 	"hearsay/lab/watch"
 )
 

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 	"hearsay/lab/watch"
 )
 

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"hearsay/internal/core/wire"
+	"hearsay/internal/quantity"
 	"hearsay/internal/tracelabel"
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom"
-	"hearsay/lab/quantity"
 	"hearsay/lab/watch"
 	"hearsay/peer/api"
 )

@@ -11,11 +11,11 @@ import (
 	"path/filepath"
 	"strings"
 
+	"hearsay/internal/role"
 	"hearsay/internal/tracelabel"
 	"hearsay/lab/fleet"
 	"hearsay/lab/fleet/docker"
 	"hearsay/lab/fleet/local"
-	"hearsay/lab/fleet/role"
 	"hearsay/lab/fleet/simfleet"
 	"hearsay/lab/watch"
 	"hearsay/peer/api"

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 // Churn kills random peers, and starts each again after a while. It leaves two alive: one alone would keep nothing for the others.

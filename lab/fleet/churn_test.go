@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 // meddled is a fleet in which somebody else kills a peer just before a churn does.

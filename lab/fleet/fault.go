@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 type FaultKind string

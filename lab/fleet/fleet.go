@@ -14,8 +14,8 @@ import (
 	"sync"
 	"time"
 
+	"hearsay/internal/hook"
 	"hearsay/peer/api"
-	"hearsay/peer/hook"
 	"hearsay/peer/node"
 )
 

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 // Order is what a person asks for. Its peers are words, and it may mean several faults.

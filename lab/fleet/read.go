@@ -3,7 +3,7 @@ package fleet
 import (
 	"context"
 
-	"hearsay/peer/hook"
+	"hearsay/internal/hook"
 )
 
 // Readable is a Fleet at whose peers a reader can subscribe and resume, as a user's program does.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 // TestSelect has five peers, of which 2 and 4 are paused and 5 has ended.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 const (

@@ -1,8 +1,8 @@
 package labtest
 
 import (
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 	"hearsay/lab/watch"
 )
 

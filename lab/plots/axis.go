@@ -7,7 +7,7 @@ import (
 	"gonum.org/v1/plot"
 	"gonum.org/v1/plot/vg"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 func (a Axis) set(to *plot.Axis, data extent) {

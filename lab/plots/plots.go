@@ -16,7 +16,7 @@ import (
 	"gonum.org/v1/plot/vg/vgimg"
 	"gonum.org/v1/plot/vg/vgsvg"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 type Point struct{ X, Y float64 }

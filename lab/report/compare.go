@@ -11,7 +11,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 	"hearsay/lab/scenario"
 )
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strconv"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/plots"
-	"hearsay/lab/quantity"
 	"hearsay/lab/sim"
 )
 

@@ -16,8 +16,8 @@ import (
 
 	_ "embed"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/graph"
-	"hearsay/lab/quantity"
 	"hearsay/lab/scenario"
 	"hearsay/lab/watch"
 	"hearsay/lab/watch/otlp"

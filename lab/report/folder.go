@@ -17,9 +17,9 @@ import (
 	"sync"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
 	"hearsay/lab/fleet/simfleet"
-	"hearsay/lab/quantity"
 	"hearsay/lab/scenario"
 )
 

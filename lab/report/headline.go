@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 // headline is one of the five key figures at the top of an HTML report.

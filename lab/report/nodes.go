@@ -10,12 +10,12 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom"
 	"hearsay/lab/internal/maelstrom/history"
 	"hearsay/lab/internal/maelstrom/protocol"
 	"hearsay/lab/internal/maelstrom/workload/broadcast"
-	"hearsay/lab/quantity"
 	"hearsay/lab/scenario"
 )
 

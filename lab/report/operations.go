@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom/oplog"
 	"hearsay/lab/plots"
-	"hearsay/lab/quantity"
 )
 
 const (

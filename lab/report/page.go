@@ -12,9 +12,9 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/internal/maelstrom/oplog"
 	"hearsay/lab/plots"
-	"hearsay/lab/quantity"
 )
 
 var (

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/plots"
-	"hearsay/lab/quantity"
 	"hearsay/lab/scenario"
 )
 

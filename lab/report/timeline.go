@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 	"hearsay/lab/scenario"
 	"hearsay/lab/watch"
 )

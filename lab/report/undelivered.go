@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 	"hearsay/peer/node"
 )
 

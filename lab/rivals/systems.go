@@ -11,7 +11,7 @@ import (
 	"regexp"
 	"strings"
 
-	"hearsay/integration/testimage"
+	"hearsay/internal/testimage"
 	"hearsay/lab/rivals/plain"
 )
 

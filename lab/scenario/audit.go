@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 	"hearsay/lab/watch"
 	"hearsay/peer/node"
 )

@@ -6,8 +6,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/engine"
-	"hearsay/lab/quantity"
 	"hearsay/peer/node"
 )
 

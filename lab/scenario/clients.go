@@ -8,12 +8,12 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/internal/maelstrom"
 	"hearsay/lab/internal/maelstrom/client"
 	"hearsay/lab/internal/maelstrom/history"
 	"hearsay/lab/internal/maelstrom/nemesis"
 	"hearsay/lab/internal/maelstrom/workload/broadcast"
-	"hearsay/lab/quantity"
 )
 
 // This file has the parts of a scenario that follow a Maelstrom test: the workload, its clients, and their metrics.

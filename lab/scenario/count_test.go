@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"hearsay/internal/nightly"
+	"hearsay/internal/quantity"
 	"hearsay/lab/engine"
 	"hearsay/lab/fleet/simfleet"
-	"hearsay/lab/quantity"
 	"hearsay/lab/watch"
 	"hearsay/peer/node"
 )

@@ -6,7 +6,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 var claimReaders = map[string]func(r *reader, n *yaml.Node, kind string) claim{

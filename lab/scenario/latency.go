@@ -8,7 +8,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 // measureLatency computes the latencies from the deliveries listed in the run folder. The live figures are not enough: they

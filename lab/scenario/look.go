@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 	"hearsay/lab/watch"
 )
 

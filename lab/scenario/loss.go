@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"slices"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom/protocol"
 	"hearsay/lab/internal/maelstrom/workload/broadcast"
-	"hearsay/lab/quantity"
 	"hearsay/lab/watch"
 )
 

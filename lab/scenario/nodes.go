@@ -11,6 +11,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom"
 	"hearsay/lab/internal/maelstrom/history"
@@ -19,7 +20,6 @@ import (
 	"hearsay/lab/internal/maelstrom/workload/broadcast"
 	"hearsay/lab/internal/maelstrom/workload/linkv"
 	"hearsay/lab/internal/maelstrom/workload/txn"
-	"hearsay/lab/quantity"
 	"hearsay/lab/watch"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"hearsay/peer/units"
+	"hearsay/internal/units"
 )
 
 // reader goes through the nodes of a file, and collects all that is wrong with it.

@@ -15,10 +15,10 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom"
 	"hearsay/lab/internal/maelstrom/network"
-	"hearsay/lab/quantity"
 	"hearsay/peer/node"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 	"hearsay/lab/sim"
 	"hearsay/lab/sim/machine"
 	"hearsay/lab/watch"

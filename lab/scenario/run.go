@@ -11,10 +11,10 @@ import (
 	"sync"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/engine"
 	"hearsay/lab/fleet"
 	"hearsay/lab/fleet/simfleet"
-	"hearsay/lab/quantity"
 	"hearsay/lab/watch"
 )
 

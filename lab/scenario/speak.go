@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 )
 
 const (

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom/history"
-	"hearsay/lab/quantity"
 )
 
 // slowMachine reports whether a slow host can explain all of the nodes' failures. The run still fails, because a wasteful

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"time"
 
+	"hearsay/internal/quantity"
+	"hearsay/internal/units"
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 	"hearsay/lab/watch"
-	"hearsay/peer/units"
 
 	"go.yaml.in/yaml/v3"
 )

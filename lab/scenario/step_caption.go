@@ -9,8 +9,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/internal/framelog"
-	"hearsay/lab/quantity"
 )
 
 // maxCaption is the longest caption, in characters, that fits above the diagram of the mesh on the web page.

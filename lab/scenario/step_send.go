@@ -10,8 +10,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"hearsay/internal/core/wire"
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 )
 
 // What a send says if the file does not tell: a short line, often enough to show each moment of a fault.

@@ -7,8 +7,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"hearsay/internal/core/wire"
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 )
 
 // readHeaders reads `{unit: EUR}`. Headers keep their order, and a key may repeat.

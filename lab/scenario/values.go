@@ -9,8 +9,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"hearsay/internal/core/wire"
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 )
 
 const (

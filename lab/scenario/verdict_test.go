@@ -14,11 +14,11 @@ import (
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 
 	"hearsay/internal/nightly"
+	"hearsay/internal/quantity"
 	"hearsay/internal/testkit"
 	"hearsay/lab/engine"
 	"hearsay/lab/fleet"
 	"hearsay/lab/fleet/simfleet"
-	"hearsay/lab/quantity"
 	"hearsay/lab/watch"
 	"hearsay/peer/node"
 )

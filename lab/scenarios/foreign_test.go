@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"hearsay/integration/testimage"
+	"hearsay/internal/testimage"
 	"hearsay/internal/testkit"
 	"hearsay/lab/engine"
 	"hearsay/lab/report"

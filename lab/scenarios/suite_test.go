@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/integration/testimage"
 	"hearsay/internal/nightly"
+	"hearsay/internal/testimage"
 	"hearsay/internal/testkit"
 	"hearsay/lab/engine"
 	"hearsay/lab/fleet/local"

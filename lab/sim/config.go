@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 // Config is a network before anything happens to it. The zero value is a LAN on which multicast works.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 // latencies fills in the delivery latencies. Like a scenario, it includes messages that a fault has delayed.

@@ -6,7 +6,7 @@ import (
 
 	"hearsay/internal/core/mesh"
 	"hearsay/internal/core/wire"
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 	"hearsay/lab/sim/internal/judge"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 // Common are the figures that every engine of the lab can tell, under the names that they have everywhere. What was not

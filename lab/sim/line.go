@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 // lineQuantum is how many bytes a pipe may send in its turn on a line: three Ethernet frames.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/wire"
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 // Plan is one run: a mesh forms, one peer speaks, something breaks, the mesh heals while people go on talking,

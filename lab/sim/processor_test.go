@@ -8,8 +8,8 @@ import (
 
 	"hearsay/internal/core/plumtree"
 	"hearsay/internal/core/wire"
+	"hearsay/internal/quantity"
 	"hearsay/internal/testkit"
-	"hearsay/lab/quantity"
 )
 
 // The rules for a flood on a shared processor, for each million deliveries. A mesh that blames its lines changes parents and

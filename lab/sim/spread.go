@@ -7,7 +7,7 @@ import (
 
 	"hearsay/internal/core/send/outbox"
 	"hearsay/internal/core/wire"
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 // This file publishes and measures a Run's kept values and transient messages. One peer publishes them before the

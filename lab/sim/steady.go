@@ -7,7 +7,7 @@ import (
 
 	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/wire"
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 // steady is messages of one peer at an even pace. The first of them let the tree form, and are not counted.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 // This file has the public methods by which a scenario asks for a verdict. The rules are in package internal/judge.

@@ -1,6 +1,6 @@
 package sim
 
-import "hearsay/lab/quantity"
+import "hearsay/internal/quantity"
 
 // Traffic counts the bytes of messages that have crossed one direction of a host's bandwidth-limited line. The judge
 // counts the frames itself.

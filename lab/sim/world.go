@@ -22,8 +22,8 @@ import (
 	"hearsay/internal/core/member/overlay"
 	"hearsay/internal/core/mesh"
 	"hearsay/internal/core/plumtree"
+	"hearsay/internal/quantity"
 	"hearsay/lab/internal/armed"
-	"hearsay/lab/quantity"
 	"hearsay/lab/sim/internal/judge"
 )
 

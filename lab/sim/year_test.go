@@ -13,8 +13,8 @@ import (
 	"hearsay/internal/core/read/readers"
 	"hearsay/internal/core/wire"
 	"hearsay/internal/nightly"
+	"hearsay/internal/quantity"
 	"hearsay/internal/testkit"
-	"hearsay/lab/quantity"
 )
 
 // A shop has four machines with data folders, which are off each night. A cron job runs `send --once` each minute, tills sell, and

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/wire"
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 type Account struct {

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 )
 
 // dating is the source of a message's publication time. A greater value is a more accurate source.

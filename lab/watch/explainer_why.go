@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 )
 
 // graftReason links a Plumtree GRAFT to its cause. If a peer lost an eager link at most this long before it sent the

@@ -7,8 +7,8 @@ import (
 
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 )
 
 // Heal is one peer's repair of its links. It lasts from the loss of a link until the peer's outgoing slots are full again, or

@@ -6,8 +6,8 @@ import (
 
 	"hearsay/internal/core/member/overlay"
 	"hearsay/internal/core/wire"
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 )
 
 // The lab observes some faults that it did not inject, such as a `docker kill`. It learns of them late, often after the peer's

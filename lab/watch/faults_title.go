@@ -3,8 +3,8 @@ package watch
 import (
 	"strings"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 )
 
 // A fault has one title, which the log, the page and the trace all show. It claims only what the

@@ -4,8 +4,8 @@ import (
 	"reflect"
 	"slices"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 )
 
 // These are the outcomes of a heal. The strings come from package overlay.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 const (

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 	"hearsay/lab/watch/otlp"
 	"hearsay/peer/api"
 )

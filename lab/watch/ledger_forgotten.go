@@ -3,7 +3,7 @@ package watch
 import (
 	"time"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 // The Model remembers only Config.Messages messages, but a long partition can delay more than that. This file keeps the

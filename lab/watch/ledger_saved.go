@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 )
 
 // This file records the events that data folders cause: acknowledgements of saved messages, and messages that a peer has from

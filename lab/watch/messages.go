@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"hearsay/internal/core/wire"
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 )
 
 // messageLog remembers the newest messages, and which of them are open. A message is open while more deliveries or

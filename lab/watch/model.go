@@ -3,10 +3,10 @@ package watch
 import (
 	"time"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
+	"hearsay/internal/units"
 	"hearsay/lab/watch/otlp"
 	"hearsay/peer/node"
-	"hearsay/peer/units"
 )
 
 // The bounds of what is remembered. Where one is reached the oldest goes; Figures.Forgotten counts the messages.

@@ -6,9 +6,9 @@ import (
 
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
 	nodehistory "hearsay/lab/internal/maelstrom/history"
-	"hearsay/lab/quantity"
 )
 
 // This file passes the fleet's events and the peers' spans to the parts of the Model.

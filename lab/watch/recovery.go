@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 )
 
 // Aftermath describes the recovery from one fault. String turns it into the sentence that commands and the web page show.

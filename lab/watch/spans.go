@@ -6,7 +6,7 @@ import (
 
 	commonpb "go.opentelemetry.io/proto/otlp/common/v1"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 // The names of spans, of their events and of their attributes that the model reads: package telemetry's words.

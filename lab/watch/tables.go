@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 )
 
 // The lab polls each peer for its table of kept values (like MQTT's retained messages). Watching deliveries is not

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 // Tables compares the peers' kept values.

@@ -10,8 +10,8 @@ import (
 
 	commonpb "go.opentelemetry.io/proto/otlp/common/v1"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 	"hearsay/lab/watch/otlp"
 	"hearsay/peer/node"
 )

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 // Duplicates says how many copies of a message came in vain.

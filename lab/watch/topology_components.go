@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	meshrule "hearsay/lab/topology"
+	meshrule "hearsay/internal/topology"
 )
 
 // componentTable holds the connected components of the running peers. Components are numbered from 1, in the order of their

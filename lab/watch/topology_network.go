@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 )
 
 // network returns the faults that the network has now.

@@ -7,7 +7,7 @@ import (
 
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 // A fault's trace is written once, after the mesh has recovered, because a span cannot be changed after it is sent.

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 )
 
 // outline lists the spans of a trace in Jaeger's order, each with its service and its times in milliseconds since the fault.

@@ -9,7 +9,7 @@ import (
 	resourcepb "go.opentelemetry.io/proto/otlp/resource/v1"
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 // labService is the service of a fault's own span, and of steps that no single peer performed.

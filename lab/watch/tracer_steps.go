@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 )
 
 // These are the kinds of recovery steps. They are the values of the attribute hearsay.step.

@@ -1,8 +1,8 @@
 package watch
 
 import (
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 	"hearsay/peer/node"
 )
 

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"hearsay/internal/core/wire"
+	"hearsay/internal/units"
 	"hearsay/peer/internal/diag/unanswered"
 	"hearsay/peer/node"
-	"hearsay/peer/units"
 )
 
 // queryTimeout returns the timeout parameter of query, or usual if there is none.

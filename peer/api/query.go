@@ -11,10 +11,10 @@ import (
 	"strings"
 
 	"hearsay/internal/lazy"
+	"hearsay/internal/units"
 	"hearsay/peer/internal/format/copies"
 	"hearsay/peer/internal/format/ttl"
 	"hearsay/peer/node"
-	"hearsay/peer/units"
 )
 
 // parameters lists the query parameters that each route accepts. The routes listed here reject all

@@ -7,8 +7,8 @@ import (
 	"net/url"
 
 	"hearsay/internal/core/read/lag"
+	"hearsay/internal/units"
 	"hearsay/peer/node"
-	"hearsay/peer/units"
 )
 
 // readersQuery parses the query of a request to /readers. A condition that is empty or zero is an error, because it would select

@@ -9,8 +9,8 @@ import (
 	"net/url"
 	"time"
 
+	"hearsay/internal/units"
 	"hearsay/peer/node"
-	"hearsay/peer/units"
 )
 
 // waitLineEvery is the interval between progress lines while the reason for waiting stays the same.

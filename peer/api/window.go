@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"hearsay/internal/core/log/lack"
+	"hearsay/internal/units"
 	"hearsay/peer/internal/format/moment"
 	"hearsay/peer/node"
-	"hearsay/peer/units"
 )
 
 // clockSlack is how far in the future the parameter since may be. It allows for a client whose

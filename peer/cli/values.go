@@ -8,8 +8,8 @@ import (
 	"github.com/alecthomas/kong"
 
 	"hearsay/internal/lazy"
+	"hearsay/internal/units"
 	"hearsay/peer/cli/internal/cmdflag"
-	"hearsay/peer/units"
 )
 
 // Units returns a Kong option that parses durations and booleans with package units. The peer and the lab both use it.

@@ -6,7 +6,7 @@ import (
 	"hearsay/internal/core/mesh"
 	"hearsay/internal/core/plumtree"
 	"hearsay/internal/core/wire"
-	"hearsay/peer/discovery"
+	"hearsay/internal/discovery"
 )
 
 // These are the names by which a program refers to the internal types in this package's fields and signatures.

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/discovery"
 	"hearsay/internal/testkit"
-	"hearsay/peer/discovery"
 	"hearsay/peer/keys"
 	"hearsay/peer/node"
 )

@@ -19,8 +19,8 @@ import (
 	"time"
 
 	"hearsay/internal/core/wire"
+	"hearsay/internal/discovery"
 	"hearsay/internal/nightly"
-	"hearsay/peer/discovery"
 	"hearsay/peer/keys"
 	"hearsay/peer/node/nodetest"
 )

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/wire"
-	"hearsay/peer/discovery"
+	"hearsay/internal/discovery"
 )
 
 // memNet is a LAN in memory, for nodes under testing/synctest: TCP-like connections with a buffer and

@@ -8,7 +8,7 @@ import (
 	"net/netip"
 	"os"
 
-	"hearsay/peer/discovery"
+	"hearsay/internal/discovery"
 	"hearsay/peer/node/internal/transport"
 )
 

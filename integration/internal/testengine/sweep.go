@@ -11,7 +11,7 @@ import (
 
 	"github.com/moby/moby/client"
 
-	"hearsay/lab/fleet/role"
+	"hearsay/internal/role"
 )
 
 const (

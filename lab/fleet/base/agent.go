@@ -10,8 +10,8 @@ import (
 	"strings"
 	"sync"
 
+	"hearsay/internal/hook"
 	"hearsay/lab/fleet"
-	"hearsay/peer/hook"
 )
 
 const (

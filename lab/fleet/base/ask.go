@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"hearsay/internal/hook"
 	"hearsay/lab/fleet"
-	"hearsay/peer/hook"
 )
 
 // Ask implements fleet.Asker.

@@ -12,8 +12,8 @@ import (
 	"sync"
 	"time"
 
+	"hearsay/internal/hook"
 	"hearsay/lab/fleet"
-	"hearsay/peer/hook"
 	"hearsay/peer/node"
 )
 

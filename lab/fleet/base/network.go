@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"time"
 
+	"hearsay/internal/hook"
 	"hearsay/lab/fleet"
-	"hearsay/peer/hook"
 )
 
 const (

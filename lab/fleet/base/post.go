@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/hook"
 	"hearsay/internal/tracelabel"
 	"hearsay/lab/fleet"
-	"hearsay/peer/hook"
 )
 
 // Post implements fleet.Poster.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
+	"hearsay/internal/hook"
 	"hearsay/lab/fleet"
-	"hearsay/peer/hook"
 )
 
 // Read implements fleet.Readable.

@@ -10,8 +10,8 @@ import (
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 
+	"hearsay/internal/hook"
 	"hearsay/lab/fleet"
-	"hearsay/peer/hook"
 )
 
 // Attach returns the peers of a running compose project. Close leaves them running, and ends all network faults.

@@ -15,9 +15,9 @@ import (
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 
+	"hearsay/internal/hook"
 	"hearsay/lab/fleet"
 	"hearsay/lab/fleet/base"
-	"hearsay/peer/hook"
 )
 
 // This file extends a network partition to a user's own containers. A container is partitioned in one of three cases.

@@ -20,8 +20,8 @@ import (
 	"github.com/moby/moby/client"
 	"go.uber.org/goleak"
 
-	"hearsay/integration/testimage"
 	"hearsay/internal/dockerhost"
+	"hearsay/internal/testimage"
 	"hearsay/internal/testkit"
 	"hearsay/lab/fleet"
 	"hearsay/lab/fleet/docker"

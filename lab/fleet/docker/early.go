@@ -3,7 +3,7 @@ package docker
 import (
 	"sync"
 
-	"hearsay/peer/hook"
+	"hearsay/internal/hook"
 )
 
 // maxEarlyEvents bounds the events that are held back. Further ones are reported as missed.

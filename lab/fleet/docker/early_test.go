@@ -3,7 +3,7 @@ package docker
 import (
 	"testing"
 
-	"hearsay/peer/hook"
+	"hearsay/internal/hook"
 )
 
 func TestEarlyEventsArriveInOrderOrAreCounted(t *testing.T) {

@@ -13,8 +13,8 @@ import (
 	"github.com/moby/moby/client"
 
 	"hearsay/internal/dockerhost"
+	"hearsay/internal/role"
 	"hearsay/lab/fleet"
-	"hearsay/lab/fleet/role"
 )
 
 // Everything that a fleet makes has these labels, so that it is found again if the lab is killed.

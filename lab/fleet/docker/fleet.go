@@ -1,6 +1,6 @@
 // Package docker runs a fleet of peers in containers: those of a compose project that runs already, those that it adopts
 // by their IDs, or containers of its own. It speaks with the Docker engine's API alone, needs no compose and no tool in any image, and touches
-// nothing of the machine's own network: faults are made in the peers' network namespaces, by a helper (see peer/hook)
+// nothing of the machine's own network: faults are made in the peers' network namespaces, by a helper (see internal/hook)
 // that is one more container of the peers' image in each.
 //
 //	compose's peers   a helper each: it tells what happens by the peer's API, and filters

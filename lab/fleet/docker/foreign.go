@@ -11,10 +11,10 @@ import (
 	"sync"
 	"time"
 
+	"hearsay/internal/hook"
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 	"hearsay/peer/api"
-	"hearsay/peer/hook"
 )
 
 // A foreign peer is a container of another system. Its program knows nothing of the lab: it publishes each line that it

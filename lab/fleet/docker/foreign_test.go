@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/hook"
 	"hearsay/lab/fleet/base"
-	"hearsay/peer/hook"
 )
 
 // TestInterpreter is a lab that talks to two programs which know nothing of it.

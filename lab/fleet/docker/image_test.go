@@ -9,7 +9,7 @@ import (
 
 	"github.com/moby/moby/client"
 
-	"hearsay/integration/testimage"
+	"hearsay/internal/testimage"
 	"hearsay/internal/testkit"
 	"hearsay/lab/fleet/docker"
 	"hearsay/lab/labtest"

@@ -9,7 +9,7 @@ import (
 	"os/exec"
 	"time"
 
-	"hearsay/lab/fleet/role"
+	"hearsay/internal/role"
 )
 
 // A keeper is a process that waits for the end of the lab and removes what is left of it: a paused container cannot end.

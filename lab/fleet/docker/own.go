@@ -14,9 +14,9 @@ import (
 	mobynet "github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
 
+	"hearsay/internal/hook"
 	"hearsay/lab/fleet"
 	"hearsay/lab/fleet/base"
-	"hearsay/peer/hook"
 )
 
 // New returns a fleet of containers of its own, in a network of its own, without peers yet. Close ends them all.

@@ -16,9 +16,9 @@ import (
 	mobynet "github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
 
+	"hearsay/internal/hook"
 	"hearsay/lab/fleet"
 	"hearsay/lab/fleet/base"
-	"hearsay/peer/hook"
 )
 
 type run struct {

@@ -10,8 +10,8 @@ import (
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 
+	"hearsay/internal/hook"
 	"hearsay/lab/fleet/base"
-	"hearsay/peer/hook"
 )
 
 // session is the standard streams of one container, by which we talk to what is in it.

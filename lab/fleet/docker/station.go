@@ -6,7 +6,7 @@ import (
 
 	mobynet "github.com/moby/moby/api/types/network"
 
-	"hearsay/peer/hook"
+	"hearsay/internal/hook"
 )
 
 // station holds the addresses of a container in the peers' network. A partition filters by both.

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"hearsay/lab/fleet/role"
+	"hearsay/internal/role"
 )
 
 // dataPrefix is the prefix of the name of a fleet's temporary folder. The lab's process ID follows it.

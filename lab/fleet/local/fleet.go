@@ -1,6 +1,6 @@
 // Package local runs a fleet of peers as processes on this machine's loopback. It needs no root, no Docker and no
 // other program: the peers are this very program in another role (see Main), and their faults are made inside of
-// them (see peer/hook).
+// them (see internal/hook).
 //
 // One thing a partition cannot show here: when the process that dialled a link dies while the link is cut, its kernel
 // tells the far side all the same.
@@ -17,11 +17,11 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/hook"
+	"hearsay/internal/role"
 	"hearsay/lab/fleet"
 	"hearsay/lab/fleet/base"
-	"hearsay/lab/fleet/role"
 	"hearsay/peer/cli"
-	"hearsay/peer/hook"
 )
 
 const (

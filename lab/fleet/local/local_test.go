@@ -15,8 +15,8 @@ import (
 	"go.uber.org/goleak"
 
 	"hearsay/internal/nightly"
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 )
 
 func TestMain(m *testing.M) {

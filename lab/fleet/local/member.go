@@ -11,10 +11,10 @@ import (
 	"sync"
 	"time"
 
+	"hearsay/internal/hook"
 	"hearsay/lab/fleet"
 	"hearsay/lab/fleet/base"
 	"hearsay/peer/api"
-	"hearsay/peer/hook"
 	"hearsay/peer/keys"
 	"hearsay/peer/node"
 )

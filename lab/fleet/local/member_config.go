@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"hearsay/internal/core/wire"
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
+	"hearsay/internal/units"
 	"hearsay/peer/keys"
 	"hearsay/peer/node"
-	"hearsay/peer/units"
 )
 
 // memberConfig returns the Config for an in-process node, with the same settings as the fleet's peer processes.

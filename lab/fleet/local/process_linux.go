@@ -8,7 +8,7 @@ import (
 	"runtime"
 	"syscall"
 
-	"hearsay/lab/fleet/role"
+	"hearsay/internal/role"
 )
 
 // spawner starts processes from one thread that lives as long as the fleet does: the kernel ends a child by Pdeathsig

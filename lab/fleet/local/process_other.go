@@ -6,7 +6,7 @@ import (
 	"os"
 	"os/exec"
 
-	"hearsay/lab/fleet/role"
+	"hearsay/internal/role"
 )
 
 // spawner starts processes that end with their standard input, which is ours. Only Linux also ends one that is paused.

@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"hearsay/internal/job"
-	"hearsay/lab/fleet/role"
+	"hearsay/internal/role"
 )
 
 // spawner puts the peers into a Windows job object, so that they end with this process, even if it is killed. Closing a peer's

@@ -13,10 +13,10 @@ import (
 	"sync"
 	"time"
 
+	"hearsay/internal/hook"
 	"hearsay/lab/fleet"
 	"hearsay/lab/fleet/base"
 	"hearsay/peer/api"
-	"hearsay/peer/hook"
 )
 
 type run struct {

@@ -18,9 +18,9 @@ import (
 	"sync"
 	"time"
 
+	"hearsay/internal/discovery"
 	"hearsay/lab/fleet"
 	"hearsay/lab/fleet/base"
-	"hearsay/peer/discovery"
 	"hearsay/peer/keys"
 	"hearsay/peer/node"
 )

@@ -17,12 +17,12 @@ import (
 
 	"go.uber.org/goleak"
 
+	"hearsay/internal/discovery"
 	"hearsay/internal/nightly"
 	"hearsay/lab/fleet"
 	"hearsay/lab/fleet/replicas"
 	"hearsay/lab/watch"
 	"hearsay/peer/api"
-	"hearsay/peer/discovery"
 	"hearsay/peer/node"
 	"hearsay/peer/node/nodetest"
 )

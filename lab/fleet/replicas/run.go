@@ -9,10 +9,10 @@ import (
 	"sync"
 	"time"
 
+	"hearsay/internal/hook"
 	"hearsay/lab/fleet"
 	"hearsay/lab/fleet/base"
 	"hearsay/peer/api"
-	"hearsay/peer/hook"
 	"hearsay/peer/node"
 )
 

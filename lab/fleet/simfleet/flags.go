@@ -7,10 +7,10 @@ import (
 	"strconv"
 	"strings"
 
+	"hearsay/internal/units"
 	"hearsay/lab/fleet"
 	"hearsay/lab/sim"
 	"hearsay/peer/node"
-	"hearsay/peer/units"
 )
 
 // retainBytes is the peers' default for --retain-bytes. The simulator's own is for thousands of peers.

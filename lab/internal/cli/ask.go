@@ -13,15 +13,15 @@ import (
 	"unicode/utf8"
 
 	"hearsay/internal/core/wire"
+	"hearsay/internal/quantity"
+	"hearsay/internal/units"
 	"hearsay/lab/control"
 	"hearsay/lab/graph"
 	"hearsay/lab/internal/legend"
 	"hearsay/lab/internal/maelstrom"
-	"hearsay/lab/quantity"
 	"hearsay/lab/top"
 	"hearsay/lab/watch"
 	"hearsay/peer/api"
-	"hearsay/peer/units"
 )
 
 // remote is what commands have in common that tell a running lab what to do.

@@ -18,9 +18,9 @@ import (
 	terminal "hearsay/internal/console"
 	"hearsay/internal/core/wire"
 	"hearsay/internal/paste"
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
 	"hearsay/lab/fleet/replicas"
-	"hearsay/lab/quantity"
 )
 
 // console reads what a person types, and prints what happens above it.

@@ -12,7 +12,7 @@ import (
 
 	"hearsay/internal/core/wire"
 	"hearsay/internal/nightly"
-	"hearsay/lab/fleet/role"
+	"hearsay/internal/role"
 )
 
 func TestALabAnswersInTheBackgroundAndEditsLinesAfterFg(t *testing.T) {

@@ -10,9 +10,9 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/control"
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 	"hearsay/lab/sim/tell"
 )
 

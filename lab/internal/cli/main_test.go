@@ -7,9 +7,9 @@ import (
 
 	"go.uber.org/goleak"
 
+	"hearsay/internal/role"
 	"hearsay/lab/fleet/docker"
 	"hearsay/lab/fleet/local"
-	"hearsay/lab/fleet/role"
 	"hearsay/lab/internal/maelstrom/nodefleet"
 )
 

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"hearsay/internal/nightly"
+	"hearsay/internal/role"
 	"hearsay/internal/testkit"
-	"hearsay/lab/fleet/role"
 	"hearsay/lab/scenario"
 	"hearsay/lab/watch/otlp"
 )

@@ -19,8 +19,8 @@ import (
 	"time"
 
 	"hearsay/internal/nightly"
+	"hearsay/internal/role"
 	"hearsay/internal/testkit"
-	"hearsay/lab/fleet/role"
 	"hearsay/peer/api"
 	"hearsay/peer/node"
 )

@@ -15,7 +15,7 @@ import (
 	"testing"
 
 	"hearsay/internal/nightly"
-	"hearsay/lab/fleet/role"
+	"hearsay/internal/role"
 )
 
 // startProcess starts a lab with one peer as a process, and waits until it runs. The words of before begin its command.

@@ -11,10 +11,10 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/engine"
 	"hearsay/lab/fleet/docker"
 	"hearsay/lab/internal/wrap"
-	"hearsay/lab/quantity"
 	"hearsay/lab/report"
 	"hearsay/lab/scenario"
 	peer "hearsay/peer/cli"

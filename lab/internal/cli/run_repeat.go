@@ -9,7 +9,7 @@ import (
 
 	"github.com/shirou/gopsutil/v4/cpu"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 	"hearsay/lab/scenario"
 )
 

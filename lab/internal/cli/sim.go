@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"hearsay/internal/core/mesh"
+	"hearsay/internal/quantity"
 	"hearsay/lab/plots"
-	"hearsay/lab/quantity"
 	"hearsay/lab/report"
 	"hearsay/lab/sim"
 	"hearsay/lab/sim/machine"

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"hearsay/internal/core/planted"
+	"hearsay/internal/quantity"
 	"hearsay/lab/internal/armed"
 	"hearsay/lab/internal/budget"
-	"hearsay/lab/quantity"
 	"hearsay/lab/sim"
 	"hearsay/lab/sim/check"
 	"hearsay/lab/sim/otlp"

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"sync"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 	"hearsay/lab/scenario"
 	"hearsay/lab/scenarios"
 )

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom/client"
 	"hearsay/lab/internal/maelstrom/history"
@@ -19,7 +20,6 @@ import (
 	"hearsay/lab/internal/maelstrom/workload/broadcast"
 	"hearsay/lab/internal/maelstrom/workload/counter"
 	"hearsay/lab/internal/maelstrom/workload/linkv"
-	"hearsay/lab/quantity"
 )
 
 // Engine is the lab's name for the engine that runs Maelstrom nodes instead of hearsay peers.

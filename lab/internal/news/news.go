@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/jaeger"
-	"hearsay/lab/quantity"
 	"hearsay/lab/watch"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 	"hearsay/peer/node"
 )
 

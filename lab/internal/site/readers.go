@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"hearsay/internal/paste"
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 	"hearsay/peer/node"
 )
 

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"hearsay/peer/units"
+	"hearsay/internal/units"
 )
 
 // Peers is how many there are. They are called peer-1 to peer-6, in the network too.

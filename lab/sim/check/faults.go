@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 // episode adds one thing that goes wrong, with its end if it has one. Episodes may overlap as they like.

@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 	"hearsay/lab/sim"
 )
 

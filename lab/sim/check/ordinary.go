@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/internal/armed"
-	"hearsay/lab/quantity"
 	"hearsay/lab/sim"
 )
 

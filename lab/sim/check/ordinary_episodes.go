@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 // This file draws the episodes of an ordinary schedule that chance alone would seldom produce. They

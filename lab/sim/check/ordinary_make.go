@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/read/group"
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 	"hearsay/lab/sim"
 )
 

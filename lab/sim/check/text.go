@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 // String is the schedule as text, which Parse reads: first the network, one word and its value to a line,

@@ -11,8 +11,8 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/plots"
-	"hearsay/lab/quantity"
 	"hearsay/lab/sim"
 )
 

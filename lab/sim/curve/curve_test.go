@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 	"hearsay/lab/sim"
 )
 

@@ -11,7 +11,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 	"hearsay/lab/sim"
 )
 

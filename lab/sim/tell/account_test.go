@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 	"hearsay/lab/sim"
 )
 

@@ -3,8 +3,8 @@ package tell
 import (
 	"fmt"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/plots"
-	"hearsay/lab/quantity"
 	"hearsay/lab/sim"
 )
 

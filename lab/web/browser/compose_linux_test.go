@@ -23,8 +23,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"hearsay/integration/testimage"
 	"hearsay/internal/nightly"
+	"hearsay/internal/testimage"
 	"hearsay/internal/testkit"
 )
 

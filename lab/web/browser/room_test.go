@@ -9,9 +9,9 @@ import (
 
 	"github.com/chromedp/chromedp"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/control"
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 )
 
 // TestTooManyPages has others take all the room there is, and wants a page to be told so, and to come in when one goes.

@@ -6,7 +6,7 @@ import (
 	"net/netip"
 	"strings"
 
-	"hearsay/peer/discovery"
+	"hearsay/internal/discovery"
 )
 
 // Doors are the settings by which other machines can reach a peer's messages, apart from MQTT.

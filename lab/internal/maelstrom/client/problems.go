@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/internal/maelstrom/history"
 	"hearsay/lab/internal/maelstrom/network"
 	"hearsay/lab/internal/maelstrom/protocol"
-	"hearsay/lab/quantity"
 )
 
 // SetLive records that a user chose the workload interactively, without a scenario.

@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom/history"
 	"hearsay/lab/internal/maelstrom/protocol"
-	"hearsay/lab/quantity"
 )
 
 // WantText checks the first problem of a kind.

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom/protocol"
-	"hearsay/lab/quantity"
 )
 
 // maxExample limits the operations in a counterexample, so that it fits in a terminal and on the web page. The

@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"strings"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom/protocol"
-	"hearsay/lab/quantity"
 )
 
 // NoteRun adds a note about the whole run. Its text is a whole sentence. The report files it under the first node.

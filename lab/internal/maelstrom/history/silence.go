@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom/protocol"
-	"hearsay/lab/quantity"
 )
 
 // ReadTries is how many final reads may fail before the node counts as impossible to check. The

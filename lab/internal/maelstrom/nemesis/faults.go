@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/internal/maelstrom/network"
 	"hearsay/lab/internal/maelstrom/workload/linkv"
-	"hearsay/lab/quantity"
 )
 
 // This file has the nemesis's scripts. Each begins with a known leader, equal logs and paused clients. Figures and sections

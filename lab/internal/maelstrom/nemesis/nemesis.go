@@ -8,11 +8,11 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom/history"
 	"hearsay/lab/internal/maelstrom/network"
 	"hearsay/lab/internal/maelstrom/workload/linkv"
-	"hearsay/lab/quantity"
 )
 
 // The nemesis, in Jepsen's term, injects faults that react to what the nodes do. It works in rounds. Each round is a

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strings"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/internal/maelstrom/protocol"
-	"hearsay/lab/quantity"
 )
 
 const againstStorms = "pass on only new values, do not answer replies, and wait between retries"

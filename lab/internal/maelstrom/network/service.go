@@ -6,10 +6,10 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom/history"
 	"hearsay/lab/internal/maelstrom/protocol"
-	"hearsay/lab/quantity"
 )
 
 // The services are key-value stores in the network. A node's injected delay applies to both its requests and their

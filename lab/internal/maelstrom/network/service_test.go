@@ -6,13 +6,13 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom"
 	"hearsay/lab/internal/maelstrom/clustertest"
 	"hearsay/lab/internal/maelstrom/history"
 	"hearsay/lab/internal/maelstrom/network"
 	"hearsay/lab/internal/maelstrom/protocol"
-	"hearsay/lab/quantity"
 )
 
 func TestLinKVAnswersAsARegister(t *testing.T) {

@@ -3,7 +3,7 @@ package network
 import (
 	"testing"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 func TestTopologies(t *testing.T) {

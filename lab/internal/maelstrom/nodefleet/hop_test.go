@@ -15,9 +15,9 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/quantity"
+	"hearsay/internal/role"
 	"hearsay/lab/fleet"
-	"hearsay/lab/fleet/role"
-	"hearsay/lab/quantity"
 	"hearsay/lab/watch"
 )
 

@@ -17,8 +17,8 @@ import (
 	"sync/atomic"
 	"syscall"
 
+	"hearsay/internal/role"
 	"hearsay/lab/fleet"
-	"hearsay/lab/fleet/role"
 )
 
 // Each node has a keeper: a second instance of this program that runs as the node's parent process. The keeper holds a pipe

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/role"
 	"hearsay/internal/testkit"
-	"hearsay/lab/fleet/role"
 )
 
 func TestRunnableTellsANodeThatComputesFromOneThatWaits(t *testing.T) {

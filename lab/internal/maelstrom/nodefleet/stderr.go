@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 )
 
 const (

@@ -13,8 +13,8 @@ import (
 	"strconv"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 )
 
 const (

@@ -4,8 +4,8 @@ import (
 	"strconv"
 	"strings"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 )
 
 // The lab numbers nodes from 1, as it does peers. Maelstrom names them from n0.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 // Problem describes a node's misbehavior. Its text is a sentence without a subject, and the node's name is put in front.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/wire"
-	"hearsay/lab/topology"
+	"hearsay/internal/topology"
 )
 
 // Safety is checked after every event, at the peer to which it happened. The bounds of all tables take long: they are checked

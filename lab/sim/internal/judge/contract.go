@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"hearsay/internal/core/wire"
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 // This file checks the delivery guarantee from a reader's point of view. If a send has succeeded, every reader that

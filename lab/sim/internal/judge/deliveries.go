@@ -3,7 +3,7 @@ package judge
 import (
 	"slices"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 // Deliveries counts the deliveries to all living peers according to the simulator's ledger. Call it when the network is

@@ -9,7 +9,7 @@ import (
 	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/send/outbox"
 	"hearsay/internal/core/wire"
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 // Ledger records what was published and who has delivered it. sim.Ledger explains its counters.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 // This file decides which messages a peer must have, given its own retention limits and those of the other peers.

@@ -11,8 +11,8 @@ import (
 	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/send/outbox"
 	"hearsay/internal/core/wire"
+	"hearsay/internal/quantity"
 	"hearsay/lab/internal/armed"
-	"hearsay/lab/quantity"
 )
 
 // The tests of this package run no peers. They make up the reports, and the answers to the judge's questions.

@@ -7,7 +7,7 @@ import (
 
 	files "hearsay/internal/core/segment"
 	"hearsay/internal/core/wire"
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 // This file judges two waits. One ends when a peer has caught up. The other ends when a neighbor has all of the peer's

@@ -7,9 +7,9 @@ import (
 
 	"hearsay/internal/core/send/outbox"
 	"hearsay/internal/core/wire"
+	"hearsay/internal/quantity"
 	"hearsay/lab/internal/armed"
 	"hearsay/lab/internal/budget"
-	"hearsay/lab/quantity"
 )
 
 // Config holds the settings of a simulation on which the guarantees depend. No field has a default.

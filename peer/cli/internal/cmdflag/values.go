@@ -5,8 +5,8 @@ import (
 	"log/slog"
 	"strings"
 
+	"hearsay/internal/units"
 	"hearsay/peer/internal/format/copies"
-	"hearsay/peer/units"
 )
 
 // Copies is the value of --copies in the form of node.Post.Copies. It is zero if the flag is not given.

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"hearsay/internal/core/doctor"
-	"hearsay/peer/discovery"
-	"hearsay/peer/internal/format/joinlist"
+	"hearsay/internal/discovery"
+	"hearsay/internal/discovery/joinlist"
 )
 
 // lookUpFor is the timeout of a DNS lookup. It allows for two dead name servers, which take five seconds each.

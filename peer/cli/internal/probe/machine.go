@@ -12,8 +12,8 @@ import (
 
 	"hearsay/internal/core/doctor"
 	"hearsay/internal/core/wire"
-	"hearsay/peer/discovery"
-	"hearsay/peer/internal/sys/iface"
+	"hearsay/internal/discovery"
+	"hearsay/internal/discovery/iface"
 	"hearsay/peer/node"
 )
 

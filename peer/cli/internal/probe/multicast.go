@@ -12,7 +12,7 @@ import (
 
 	"hearsay/internal/core/doctor"
 	"hearsay/internal/core/wire"
-	"hearsay/peer/discovery"
+	"hearsay/internal/discovery"
 	"hearsay/peer/keys"
 )
 

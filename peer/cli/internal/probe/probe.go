@@ -16,7 +16,7 @@ import (
 
 	"hearsay/internal/core/doctor"
 	"hearsay/internal/core/wire"
-	"hearsay/peer/discovery"
+	"hearsay/internal/discovery"
 	"hearsay/peer/internal/perimeter"
 	"hearsay/peer/node"
 )

@@ -9,7 +9,7 @@ import (
 
 	"hearsay/internal/core/doctor"
 	"hearsay/internal/core/wire"
-	"hearsay/peer/discovery"
+	"hearsay/internal/discovery"
 )
 
 // running is the peer of this mesh that runs on this machine. If there is such a peer, the doctor tests that peer's port

@@ -9,7 +9,7 @@ import (
 
 	"hearsay/internal/core/doctor"
 	"hearsay/internal/core/wire"
-	"hearsay/peer/discovery"
+	"hearsay/internal/discovery"
 )
 
 // visitAll concurrently tests the peers found by multicast, the peers in the join list, and their neighbors.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/peer/units"
+	"hearsay/internal/units"
 )
 
 var errNoTime = errors.New("is not a time; write a duration above 0 such as 90m or 2d, 14:30, yesterday 2pm, 2026-03-01 14:30, " +

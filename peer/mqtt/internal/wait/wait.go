@@ -5,7 +5,7 @@ import (
 	"context"
 	"time"
 
-	"hearsay/peer/internal/sys/tick"
+	"hearsay/internal/tick"
 )
 
 // Tick is how often the server checks files, sessions, losses and wills, and a bridge its state.

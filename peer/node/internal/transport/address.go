@@ -11,9 +11,9 @@ import (
 
 	"hearsay/internal/core/doctor"
 	"hearsay/internal/core/wire"
-	"hearsay/peer/discovery"
-	"hearsay/peer/internal/format/joinlist"
-	"hearsay/peer/internal/sys/iface"
+	"hearsay/internal/discovery"
+	"hearsay/internal/discovery/iface"
+	"hearsay/internal/discovery/joinlist"
 )
 
 // Addr returns the address of the listener. It is safe for concurrent use.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"hearsay/peer/discovery"
+	"hearsay/internal/discovery"
 )
 
 func TestParseAdvertise(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 
 	"hearsay/internal/core/doctor"
 	"hearsay/internal/core/wire"
-	"hearsay/peer/discovery"
+	"hearsay/internal/discovery"
 	"hearsay/peer/keys"
 	"hearsay/peer/node/internal/shell"
 )

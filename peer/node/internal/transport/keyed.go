@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"hearsay/internal/core/wire"
+	"hearsay/internal/tick"
 	"hearsay/peer/internal/shell/loop"
-	"hearsay/peer/internal/sys/tick"
 	"hearsay/peer/keys"
 )
 

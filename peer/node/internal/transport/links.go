@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/wire"
-	"hearsay/peer/discovery"
+	"hearsay/internal/discovery"
 	"hearsay/peer/internal/perimeter"
 	"hearsay/peer/internal/shell/disk"
 	"hearsay/peer/keys"

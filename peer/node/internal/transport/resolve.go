@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"hearsay/peer/discovery"
+	"hearsay/internal/discovery"
 	"hearsay/peer/internal/perimeter"
 	"hearsay/peer/node/internal/shell"
 )

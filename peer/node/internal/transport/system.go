@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/wire"
-	"hearsay/peer/discovery"
+	"hearsay/internal/discovery"
 )
 
 // System implements Network with the operating system's TCP and DNS.

@@ -3,8 +3,8 @@ package broadcast
 import (
 	"fmt"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/internal/maelstrom/protocol"
-	"hearsay/lab/quantity"
 )
 
 func tooManyValues() protocol.Problem {

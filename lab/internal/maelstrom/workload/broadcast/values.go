@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"hearsay/internal/core/wire"
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom/history"
 	"hearsay/lab/internal/maelstrom/protocol"
-	"hearsay/lab/quantity"
 )
 
 // This file tracks which node has which broadcast value. Only a read proves that a node has a value. The messages

@@ -9,11 +9,11 @@ import (
 	"iter"
 	"strconv"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom/history"
 	"hearsay/lab/internal/maelstrom/protocol"
 	"hearsay/lab/internal/maelstrom/workload"
-	"hearsay/lab/quantity"
 )
 
 // Workload generates and checks the operations of the g-set workload. The elements are the integers 0, 1, 2 and so on.

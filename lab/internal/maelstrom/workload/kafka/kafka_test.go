@@ -5,11 +5,11 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/internal/maelstrom"
 	"hearsay/lab/internal/maelstrom/clustertest"
 	"hearsay/lab/internal/maelstrom/protocol"
 	"hearsay/lab/internal/maelstrom/workload/kafka"
-	"hearsay/lab/quantity"
 )
 
 func firstEntries(n int, entries []clustertest.LogEntry) []clustertest.LogEntry {

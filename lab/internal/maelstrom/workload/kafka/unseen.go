@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"slices"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom/history"
 	"hearsay/lab/internal/maelstrom/protocol"
-	"hearsay/lab/quantity"
 )
 
 // onlySlow is advice for a node whose final polls have timed out.

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/internal/maelstrom/history"
 	"hearsay/lab/internal/maelstrom/linear"
 	"hearsay/lab/internal/maelstrom/protocol"
-	"hearsay/lab/quantity"
 )
 
 // This file chooses the advice for a key of lin-kv that is not linearizable.

@@ -5,11 +5,11 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom/history"
 	"hearsay/lab/internal/maelstrom/linear"
 	"hearsay/lab/internal/maelstrom/protocol"
-	"hearsay/lab/quantity"
 )
 
 // This file explains a key of lin-kv that is not linearizable. The violation is certain, but its name and the advice are

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/framelog"
 	"hearsay/lab/internal/maelstrom"
@@ -16,7 +17,6 @@ import (
 	"hearsay/lab/internal/maelstrom/linear"
 	"hearsay/lab/internal/maelstrom/protocol"
 	"hearsay/lab/internal/maelstrom/workload/linkv"
-	"hearsay/lab/quantity"
 )
 
 // kvMap is a correct store. Its keys are JSON.

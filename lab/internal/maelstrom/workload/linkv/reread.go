@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/internal/maelstrom/history"
 	"hearsay/lab/internal/maelstrom/linear"
-	"hearsay/lab/quantity"
 )
 
 // This file reads keys of lin-kv that the clients no longer use. The next write to a busy key hides a lost one, but a

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/internal/maelstrom/history"
 	"hearsay/lab/internal/maelstrom/protocol"
-	"hearsay/lab/quantity"
 )
 
 // This file has the notes on transactions. They fail no run.

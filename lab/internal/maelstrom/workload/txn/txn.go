@@ -10,11 +10,11 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom/history"
 	"hearsay/lab/internal/maelstrom/protocol"
 	"hearsay/lab/internal/maelstrom/workload"
-	"hearsay/lab/quantity"
 )
 
 const (

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"time"
 
+	"hearsay/internal/quantity"
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom/history"
 	"hearsay/lab/internal/maelstrom/protocol"
 	"hearsay/lab/internal/maelstrom/workload"
-	"hearsay/lab/quantity"
 )
 
 const anomalyDuplicateID = "duplicate-id"

@@ -1,9 +1,9 @@
 package run
 
 import (
+	"hearsay/internal/hook"
 	"hearsay/peer/cli/internal/cmdflag"
 	"hearsay/peer/cli/internal/iostreams"
-	"hearsay/peer/hook"
 )
 
 // HandCmd is a lab's hand beside a peer in a container: it runs in a container of its own, of the same image, in the

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"hearsay/internal/console"
+	"hearsay/internal/hook"
 	"hearsay/peer/api"
 	"hearsay/peer/cli/internal/bookmark"
 	"hearsay/peer/cli/internal/cmdflag"
@@ -27,7 +28,6 @@ import (
 	"hearsay/peer/cli/internal/progname"
 	"hearsay/peer/cli/internal/resume"
 	"hearsay/peer/cli/internal/traces"
-	"hearsay/peer/hook"
 	"hearsay/peer/internal/shell/gateway"
 	"hearsay/peer/node"
 	"hearsay/peer/telemetry"

@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
+	"hearsay/internal/tick"
 	"hearsay/peer/api"
 	"hearsay/peer/internal/sys/socket"
-	"hearsay/peer/internal/sys/tick"
 )
 
 // registerEvery is how often a peer checks its socket and its discovery files. A check writes nothing

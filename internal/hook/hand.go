@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
+	"hearsay/internal/hook/filter"
 	"hearsay/peer/api"
-	"hearsay/peer/hook/filter"
 	"hearsay/peer/keys"
 	"hearsay/peer/node"
 )

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/peer/units"
+	"hearsay/internal/units"
 )
 
 // Share is a part of a whole: 0.8, written 80%.

@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"hearsay/peer/internal/sys/iface"
+	"hearsay/internal/discovery/iface"
 )
 
 // Interface is one on which the group is joined.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/doctor"
-	"hearsay/peer/internal/sys/tick"
+	"hearsay/internal/tick"
 )
 
 const (

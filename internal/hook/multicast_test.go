@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/wire"
-	"hearsay/peer/discovery"
+	"hearsay/internal/discovery"
 )
 
 // fakeGroup is a group of one, by hand.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"hearsay/lab/quantity"
+	"hearsay/internal/quantity"
 )
 
 // Mesh is peers and their links. Peers are named by their index.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/wire"
-	"hearsay/peer/discovery"
+	"hearsay/internal/discovery"
 	"hearsay/peer/keys"
 	"hearsay/peer/node"
 )

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"hearsay/internal/core/wire"
-	"hearsay/peer/internal/format/joinlist"
+	"hearsay/internal/discovery/joinlist"
 )
 
 // MaxTargets is how many items a join list may have. A name can stand for any number of peers, so
