@@ -119,13 +119,13 @@ as_images_are_built() {
 }
 
 # These packages start many containers, and need the machine to themselves.
-containers='/(integration|lab/fleet/docker|lab/scenarios)$'
+containers='/(integration|lab/internal/fleet/docker|lab/scenarios)$'
 
 # with_race prints the packages that .ci/race runs, and without_race the others. In a landing those are the ones whose
 # goroutines share most. Nightly they are all but the pure ones, which have no races, and those that only watch other processes.
 with_race() {
 	if nightly; then
-		go list ./... | grep -vE '/(integration|internal/core|lab/(internal/lesson|plots|quantity|report|sim|scenario|scenarios|graph))(/|$)'
+		go list ./... | grep -vE '/(integration|internal/(core|quantity)|lab/scenarios|lab/internal/(lesson|kit/plots|view/(report|graph)|sim|scenario))(/|$)'
 	else
 		go list ./peer/{node,api,mqtt,mqtt/internal/bridge,cli/internal/consumer,internal/shell/disk}   # fails if one of them has moved
 	fi

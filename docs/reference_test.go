@@ -69,7 +69,7 @@ func checkCommands(t *testing.T, name, program string, code source) {
 	commands := commandsOf(t, program)
 	// The fault search is a tool for contributors, so its flags stand beside its code.
 	if i := slices.IndexFunc(commands, func(c command) bool { return c.name == "sim check" }); i >= 0 {
-		wantGenerated(t, "lab/sim/check/README.md", commandSections(name, commands[i:i+1]))
+		wantGenerated(t, "lab/internal/sim/check/README.md", commandSections(name, commands[i:i+1]))
 		commands = slices.Delete(commands, i, i+1)
 	}
 	wantGenerated(t, page, commandSections(filepath.Base(program), commands))
@@ -125,7 +125,7 @@ func TestReferenceOfVariables(t *testing.T) {
 
 func TestReferenceOfRoutes(t *testing.T) {
 	const route = `(?:GET|HEAD|POST|PUT|PATCH|DELETE) /[\w/{}$.-]*`
-	for folder, page := range map[string]string{"peer": "docs/reference/http.md", "lab": "lab/control/README.md"} {
+	for folder, page := range map[string]string{"peer": "docs/reference/http.md", "lab": "lab/internal/control/README.md"} {
 		var routes []string
 		for _, pattern := range sourceOf(t, folder).literals(route) {
 			if pattern == "POST /" {

@@ -21,8 +21,8 @@ import (
 const (
 	searchSeeds  = 300
 	maxSchedules = 100
-	regressions  = "lab/sim/check/testdata/found/*.txt"
-	runner       = "./.ci/mutate/schedule"
+	regressions  = "lab/internal/sim/check/testdata/found/*.txt"
+	runner       = "./lab/internal/sim/schedule"
 )
 
 // poolSize is how many mutants are active in one run. Larger pools fail more often through the interplay of their mutants.

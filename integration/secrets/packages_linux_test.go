@@ -22,12 +22,12 @@ var (
 	// workFolders are where a user may run those commands, or where a build takes files from.
 	workFolders = []string{
 		".", "peer", "peer/deploy", "peer/deploy/package", "docs", "docs/examples", "docs/examples/traced", "docs/pictures",
-		"lab/scenarios", "lab/scenarios/sim", "lab/web/static", "lab/web/static/js",
+		"lab/scenarios", "lab/scenarios/sim", "lab/internal/view/web/static", "lab/internal/view/web/static/js",
 	}
 	// ownSettings look like the project's files, and lie in the folders whose files a package names.
 	ownSettings = []string{"peer/deploy/secret.yaml", "docs/examples/mine.sh", "peer/deploy/package/completion.mine"}
 	// lookalikes can be told from the project's files only by git.
-	lookalikes = []string{"docs/my.notes.md", "docs/pictures/mine.png", "lab/scenarios/mine.yaml", "lab/web/static/js/mine.js"}
+	lookalikes = []string{"docs/my.notes.md", "docs/pictures/mine.png", "lab/scenarios/mine.yaml", "lab/internal/view/web/static/js/mine.js"}
 )
 
 // stubs stand in for the slow tools. Each writes the content of all files that the real one would take.

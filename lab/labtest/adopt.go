@@ -1,8 +1,8 @@
 package labtest
 
 import (
-	"hearsay/lab/fleet"
-	"hearsay/lab/fleet/docker"
+	"hearsay/lab/internal/fleet"
+	"hearsay/lab/internal/fleet/docker"
 )
 
 // Adopt returns a mesh of peers whose containers are already running, such as those of package tchearsay. The peers are

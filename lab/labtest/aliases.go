@@ -2,8 +2,8 @@ package labtest
 
 import (
 	"hearsay/internal/quantity"
-	"hearsay/lab/fleet"
-	"hearsay/lab/watch"
+	"hearsay/lab/internal/fleet"
+	"hearsay/lab/internal/watch"
 )
 
 // These are the names by which a test refers to the types of [Mesh.Fleet], [Mesh.Do], [Mesh.Events] and [Mesh.Peers].

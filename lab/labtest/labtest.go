@@ -29,11 +29,11 @@ import (
 	"sync"
 	"time"
 
-	"hearsay/lab/engine"
-	"hearsay/lab/fleet"
-	"hearsay/lab/fleet/docker"
-	"hearsay/lab/fleet/local"
-	"hearsay/lab/watch"
+	"hearsay/lab/internal/engine"
+	"hearsay/lab/internal/fleet"
+	"hearsay/lab/internal/fleet/docker"
+	"hearsay/lab/internal/fleet/local"
+	"hearsay/lab/internal/watch"
 )
 
 // TB is what is needed of a *testing.T or *testing.B.

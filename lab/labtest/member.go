@@ -1,8 +1,8 @@
 package labtest
 
 import (
-	"hearsay/lab/fleet"
-	"hearsay/lab/fleet/local"
+	"hearsay/lab/internal/fleet"
+	"hearsay/lab/internal/fleet/local"
 	"hearsay/peer/node"
 )
 

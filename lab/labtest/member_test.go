@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"hearsay/internal/nightly"
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/fleet"
 	"hearsay/lab/labtest"
 	"hearsay/peer/api"
 	"hearsay/peer/node"

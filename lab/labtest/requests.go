@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/fleet"
 	"hearsay/peer/node"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/fleet"
 	"hearsay/peer/node"
 )
 

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"hearsay/internal/nightly"
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/fleet"
+	"hearsay/lab/internal/watch"
 	"hearsay/lab/labtest"
-	"hearsay/lab/watch"
 	"hearsay/peer/keys"
 	"hearsay/peer/node"
 )

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"hearsay/internal/quantity"
-	"hearsay/lab/fleet"
-	"hearsay/lab/watch"
+	"hearsay/lab/internal/fleet"
+	"hearsay/lab/internal/watch"
 )
 
 // Peers are all peers, those that have ended too.

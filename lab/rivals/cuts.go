@@ -8,10 +8,10 @@ import (
 	"sync"
 	"time"
 
-	"hearsay/lab/engine"
-	"hearsay/lab/fleet"
-	"hearsay/lab/scenario"
-	"hearsay/lab/watch"
+	"hearsay/lab/internal/engine"
+	"hearsay/lab/internal/fleet"
+	"hearsay/lab/internal/scenario"
+	"hearsay/lab/internal/watch"
 )
 
 // cut is one way to part six machines.

@@ -22,8 +22,8 @@ import (
 	"sync"
 	"time"
 
-	"hearsay/lab/fleet/docker"
-	"hearsay/lab/plots"
+	"hearsay/lab/internal/fleet/docker"
+	"hearsay/lab/internal/kit/plots"
 )
 
 func main() {

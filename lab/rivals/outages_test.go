@@ -3,7 +3,7 @@ package main
 import (
 	"testing"
 
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/fleet"
 )
 
 func event(kind fleet.Kind, peer, run int, id string) fleet.Event {

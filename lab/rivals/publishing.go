@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/fleet"
 	"hearsay/lab/rivals/plain"
 )
 

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/fleet"
 )
 
 func TestOnlyAnAcknowledgementDuringTheCutCountsAsPublished(t *testing.T) {

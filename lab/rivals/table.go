@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/lab/plots"
+	"hearsay/lab/internal/kit/plots"
 )
 
 // writeCuts writes what was measured as Markdown: the share that is lost for each cut, what else happened in all of them, and

@@ -10,9 +10,9 @@ import (
 
 	"hearsay/internal/testimage"
 	"hearsay/internal/testkit"
-	"hearsay/lab/engine"
-	"hearsay/lab/report"
-	"hearsay/lab/scenario"
+	"hearsay/lab/internal/engine"
+	"hearsay/lab/internal/scenario"
+	"hearsay/lab/internal/view/report"
 )
 
 // TestForeign runs peers of other systems. Hearsay's image cuts their network.

@@ -14,10 +14,10 @@ import (
 	"hearsay/internal/nightly"
 	"hearsay/internal/testimage"
 	"hearsay/internal/testkit"
-	"hearsay/lab/engine"
-	"hearsay/lab/fleet/local"
-	"hearsay/lab/report"
-	"hearsay/lab/scenario"
+	"hearsay/lab/internal/engine"
+	"hearsay/lab/internal/fleet/local"
+	"hearsay/lab/internal/scenario"
+	"hearsay/lab/internal/view/report"
 )
 
 func TestMain(m *testing.M) {

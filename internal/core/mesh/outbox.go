@@ -14,7 +14,7 @@ import (
 // The caller calls Feed after each turn of its event loop. It calls Step soon after Feed has returned true, while Awaited
 // returns true, and at the saver's deadline.
 //
-// Deprecated: Nothing uses it. Use package node, or lab/sim for a peer without goroutines.
+// Deprecated: Nothing uses it. Use package node, or lab/internal/sim for a peer without goroutines.
 type Outbox struct {
 	mesh   *Mesh
 	saver  *segment.Saver

@@ -14,7 +14,7 @@ import (
 //
 // The caller calls Turn after each turn of the mesh, after calling any other method, and at the Deadline.
 //
-// Deprecated: Nothing uses it. Use package node, or lab/sim for a peer without goroutines.
+// Deprecated: Nothing uses it. Use package node, or lab/internal/sim for a peer without goroutines.
 type Presence struct {
 	mesh   *Mesh
 	state  *presence.State

@@ -15,12 +15,12 @@ import (
 	"hearsay/internal/core/wire"
 	"hearsay/internal/quantity"
 	"hearsay/internal/units"
-	"hearsay/lab/control"
-	"hearsay/lab/graph"
+	"hearsay/lab/internal/control"
 	"hearsay/lab/internal/legend"
 	"hearsay/lab/internal/maelstrom"
-	"hearsay/lab/top"
-	"hearsay/lab/watch"
+	"hearsay/lab/internal/view/graph"
+	"hearsay/lab/internal/view/top"
+	"hearsay/lab/internal/watch"
 	"hearsay/peer/api"
 )
 

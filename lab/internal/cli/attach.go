@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"os"
 
-	"hearsay/lab/fleet"
-	"hearsay/lab/fleet/docker"
-	"hearsay/lab/fleet/replicas"
+	"hearsay/lab/internal/fleet"
+	"hearsay/lab/internal/fleet/docker"
+	"hearsay/lab/internal/fleet/replicas"
 	"hearsay/peer/keys"
 )
 

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"hearsay/lab/control"
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/control"
+	"hearsay/lab/internal/fleet"
 )
 
 // dataFlag is the --data flag of the commands that start peers.

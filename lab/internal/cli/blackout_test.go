@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"hearsay/internal/testkit"
-	"hearsay/lab/control"
+	"hearsay/lab/internal/control"
 )
 
 func TestTopicsAndABlackoutOnProcesses(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"hearsay/internal/nightly"
-	"hearsay/lab/control"
-	"hearsay/lab/web"
+	"hearsay/lab/internal/control"
+	"hearsay/lab/internal/view/web"
 	"hearsay/peer/api"
 	"hearsay/peer/keys"
 	"hearsay/peer/node"

@@ -19,8 +19,8 @@ import (
 	"hearsay/internal/core/wire"
 	"hearsay/internal/paste"
 	"hearsay/internal/quantity"
-	"hearsay/lab/fleet"
-	"hearsay/lab/fleet/replicas"
+	"hearsay/lab/internal/fleet"
+	"hearsay/lab/internal/fleet/replicas"
 )
 
 // console reads what a person types, and prints what happens above it.

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"hearsay/internal/testkit"
-	"hearsay/lab/engine"
-	"hearsay/lab/fleet"
-	"hearsay/lab/fleet/local"
-	"hearsay/lab/watch"
+	"hearsay/lab/internal/engine"
+	"hearsay/lab/internal/fleet"
+	"hearsay/lab/internal/fleet/local"
+	"hearsay/lab/internal/watch"
 )
 
 // TestExplainAgreesWithThePeers has a thousand messages said by processes of which some are killed and started again,

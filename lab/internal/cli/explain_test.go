@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"hearsay/lab/watch"
+	"hearsay/lab/internal/watch"
 )
 
 // TestExplain has one peer miss a message, and get it later.

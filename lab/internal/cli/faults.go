@@ -11,9 +11,9 @@ import (
 	"github.com/alecthomas/kong"
 
 	"hearsay/internal/quantity"
-	"hearsay/lab/control"
-	"hearsay/lab/fleet"
-	"hearsay/lab/sim/tell"
+	"hearsay/lab/internal/control"
+	"hearsay/lab/internal/fleet"
+	"hearsay/lab/internal/sim/tell"
 )
 
 // faultCmds are the commands that break and mend. Each says what it did and how the mesh took it.

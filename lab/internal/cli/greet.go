@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/lab/control"
-	"hearsay/lab/fleet"
-	"hearsay/lab/watch"
+	"hearsay/lab/internal/control"
+	"hearsay/lab/internal/fleet"
+	"hearsay/lab/internal/watch"
 )
 
 const (

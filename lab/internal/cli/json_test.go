@@ -7,10 +7,10 @@ import (
 	"testing"
 
 	"hearsay/internal/nightly"
-	"hearsay/lab/control"
-	"hearsay/lab/report"
-	"hearsay/lab/scenario"
-	"hearsay/lab/watch"
+	"hearsay/lab/internal/control"
+	"hearsay/lab/internal/scenario"
+	"hearsay/lab/internal/view/report"
+	"hearsay/lab/internal/watch"
 )
 
 // object wants one JSON object on standard output, and takes it.

@@ -22,10 +22,10 @@ import (
 
 	"hearsay/internal/redact"
 	"hearsay/internal/usage"
-	"hearsay/lab/control"
-	"hearsay/lab/fleet"
-	"hearsay/lab/fleet/docker"
-	"hearsay/lab/fleet/local"
+	"hearsay/lab/internal/control"
+	"hearsay/lab/internal/fleet"
+	"hearsay/lab/internal/fleet/docker"
+	"hearsay/lab/internal/fleet/local"
 	"hearsay/lab/internal/maelstrom/nodefleet"
 	peer "hearsay/peer/cli"
 )

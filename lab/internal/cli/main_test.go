@@ -8,8 +8,8 @@ import (
 	"go.uber.org/goleak"
 
 	"hearsay/internal/role"
-	"hearsay/lab/fleet/docker"
-	"hearsay/lab/fleet/local"
+	"hearsay/lab/internal/fleet/docker"
+	"hearsay/lab/internal/fleet/local"
 	"hearsay/lab/internal/maelstrom/nodefleet"
 )
 

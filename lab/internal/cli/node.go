@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"strings"
 
-	"hearsay/lab/engine"
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/engine"
+	"hearsay/lab/internal/fleet"
 	"hearsay/lab/internal/maelstrom/history"
 	"hearsay/lab/internal/maelstrom/nemesis"
 	"hearsay/lab/internal/maelstrom/nodefleet"
-	"hearsay/lab/scenario"
+	"hearsay/lab/internal/scenario"
 )
 
 // nodeFlags make the lab run a user's own program instead of hearsay peers.

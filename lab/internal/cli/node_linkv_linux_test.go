@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"hearsay/internal/nightly"
-	"hearsay/lab/report"
+	"hearsay/lab/internal/view/report"
 )
 
 // The judge itself is tested in package maelstrom. These runs depend on how many operations the machine makes in their time.

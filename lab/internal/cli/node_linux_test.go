@@ -15,8 +15,8 @@ import (
 	"hearsay/internal/nightly"
 	"hearsay/internal/role"
 	"hearsay/internal/testkit"
-	"hearsay/lab/scenario"
-	"hearsay/lab/watch/otlp"
+	"hearsay/lab/internal/kit/otlp"
+	"hearsay/lab/internal/scenario"
 )
 
 func noError(t testing.TB, err error) {

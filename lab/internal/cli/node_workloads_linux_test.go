@@ -9,7 +9,7 @@ import (
 
 	"hearsay/internal/nightly"
 	"hearsay/internal/testkit"
-	"hearsay/lab/report"
+	"hearsay/lab/internal/view/report"
 )
 
 // briefScenario writes one with half a second of clients.

@@ -7,15 +7,15 @@ import (
 	"regexp"
 
 	"hearsay/internal/quantity"
-	"hearsay/lab/control"
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/control"
+	"hearsay/lab/internal/fleet"
+	"hearsay/lab/internal/kit/wrap"
 	"hearsay/lab/internal/maelstrom/nodefleet"
-	"hearsay/lab/internal/maelstrom/replay"
-	"hearsay/lab/internal/tracepage"
-	"hearsay/lab/internal/wrap"
-	"hearsay/lab/report"
-	"hearsay/lab/scenario"
-	"hearsay/lab/web"
+	"hearsay/lab/internal/replay"
+	"hearsay/lab/internal/scenario"
+	"hearsay/lab/internal/view/report"
+	"hearsay/lab/internal/view/tracepage"
+	"hearsay/lab/internal/view/web"
 )
 
 type replayCmd struct {

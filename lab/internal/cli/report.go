@@ -7,8 +7,8 @@ import (
 	"io"
 	"path/filepath"
 
-	"hearsay/lab/internal/wrap"
-	"hearsay/lab/report"
+	"hearsay/lab/internal/kit/wrap"
+	"hearsay/lab/internal/view/report"
 )
 
 type reportCmd struct {

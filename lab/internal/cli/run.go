@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"hearsay/internal/quantity"
-	"hearsay/lab/engine"
-	"hearsay/lab/fleet/docker"
-	"hearsay/lab/internal/wrap"
-	"hearsay/lab/report"
-	"hearsay/lab/scenario"
+	"hearsay/lab/internal/engine"
+	"hearsay/lab/internal/fleet/docker"
+	"hearsay/lab/internal/kit/wrap"
+	"hearsay/lab/internal/scenario"
+	"hearsay/lab/internal/view/report"
 	peer "hearsay/peer/cli"
 )
 

@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"hearsay/internal/spelling"
+	"hearsay/lab/internal/kit/wrap"
 	"hearsay/lab/internal/lesson"
-	"hearsay/lab/internal/wrap"
-	"hearsay/lab/scenario"
+	"hearsay/lab/internal/scenario"
 	"hearsay/lab/scenarios"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/shirou/gopsutil/v4/cpu"
 
 	"hearsay/internal/quantity"
-	"hearsay/lab/scenario"
+	"hearsay/lab/internal/scenario"
 )
 
 const (

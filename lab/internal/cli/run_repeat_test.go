@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"hearsay/lab/fleet"
-	"hearsay/lab/scenario"
+	"hearsay/lab/internal/fleet"
+	"hearsay/lab/internal/scenario"
 )
 
 func TestRepeatCountsThePassesAndKeepsNoFolder(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"hearsay/internal/nightly"
-	"hearsay/lab/scenario"
+	"hearsay/lab/internal/scenario"
 )
 
 // A scenario that comes out as expected, one that does not, and one that cannot be read.

@@ -14,12 +14,12 @@ import (
 
 	"hearsay/internal/core/mesh"
 	"hearsay/internal/quantity"
-	"hearsay/lab/plots"
-	"hearsay/lab/report"
-	"hearsay/lab/sim"
-	"hearsay/lab/sim/machine"
-	"hearsay/lab/sim/otlp"
-	"hearsay/lab/sim/tell"
+	"hearsay/lab/internal/kit/plots"
+	"hearsay/lab/internal/sim"
+	"hearsay/lab/internal/sim/machine"
+	"hearsay/lab/internal/sim/otlp"
+	"hearsay/lab/internal/sim/tell"
+	"hearsay/lab/internal/view/report"
 )
 
 type simCmd struct {

@@ -13,9 +13,9 @@ import (
 
 	"hearsay/internal/nightly"
 	"hearsay/internal/testkit"
-	"hearsay/lab/control"
-	"hearsay/lab/sim"
-	"hearsay/lab/sim/curve"
+	"hearsay/lab/internal/control"
+	"hearsay/lab/internal/sim"
+	"hearsay/lab/internal/sim/curve"
 )
 
 const (

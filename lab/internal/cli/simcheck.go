@@ -13,12 +13,12 @@ import (
 
 	"hearsay/internal/core/planted"
 	"hearsay/internal/quantity"
-	"hearsay/lab/internal/armed"
-	"hearsay/lab/internal/budget"
-	"hearsay/lab/sim"
-	"hearsay/lab/sim/check"
-	"hearsay/lab/sim/otlp"
-	"hearsay/lab/sim/tell"
+	"hearsay/lab/internal/sim"
+	"hearsay/lab/internal/sim/armed"
+	"hearsay/lab/internal/sim/budget"
+	"hearsay/lab/internal/sim/check"
+	"hearsay/lab/internal/sim/otlp"
+	"hearsay/lab/internal/sim/tell"
 )
 
 type simCheckCmd struct {

@@ -5,7 +5,7 @@ import (
 	"os"
 	"strings"
 
-	"hearsay/lab/internal/budget"
+	"hearsay/lab/internal/sim/budget"
 )
 
 // kind returns the name of the search in a budget file.

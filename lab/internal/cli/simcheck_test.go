@@ -13,7 +13,7 @@ import (
 	"hearsay/internal/core/planted"
 	"hearsay/internal/nightly"
 	"hearsay/internal/testkit"
-	"hearsay/lab/sim/check"
+	"hearsay/lab/internal/sim/check"
 )
 
 func simCheck(t *testing.T, args ...string) (code int, out, err string) {

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 
-	"hearsay/lab/sim/curve"
-	"hearsay/lab/sim/machine"
-	"hearsay/lab/sim/tell"
+	"hearsay/lab/internal/sim/curve"
+	"hearsay/lab/internal/sim/machine"
+	"hearsay/lab/internal/sim/tell"
 )
 
 // simCurveCmd draws the figure of HyParView's paper: how many survivors the first message after a failure reaches.

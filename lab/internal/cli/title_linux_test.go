@@ -13,8 +13,8 @@ import (
 
 	"hearsay/internal/nightly"
 	"hearsay/internal/testkit"
-	"hearsay/lab/control"
-	"hearsay/lab/watch/otlp"
+	"hearsay/lab/internal/control"
+	"hearsay/lab/internal/kit/otlp"
 )
 
 // rootsOf returns the names of the spans that have no parent, and how many spans have the tag.

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"testing"
 
-	"hearsay/lab/control"
+	"hearsay/lab/internal/control"
 )
 
 func TestKindsOnProcesses(t *testing.T) { sendKinds(t, "local") }

@@ -15,14 +15,14 @@ import (
 	"time"
 
 	"hearsay/internal/redact"
-	"hearsay/lab/control"
-	"hearsay/lab/engine"
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/control"
+	"hearsay/lab/internal/engine"
+	"hearsay/lab/internal/fleet"
 	"hearsay/lab/internal/maelstrom/nodefleet"
-	"hearsay/lab/internal/news"
-	"hearsay/lab/internal/tracepage"
-	"hearsay/lab/watch"
-	"hearsay/lab/web"
+	"hearsay/lab/internal/view/news"
+	"hearsay/lab/internal/view/tracepage"
+	"hearsay/lab/internal/view/web"
+	"hearsay/lab/internal/watch"
 )
 
 type upCmd struct {

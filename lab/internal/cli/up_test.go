@@ -19,7 +19,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/lab/control"
+	"hearsay/lab/internal/control"
 )
 
 // shell is a lab that runs as a person would have it run, and what it wrote.

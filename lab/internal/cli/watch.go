@@ -6,9 +6,9 @@ import (
 	"math"
 	"os"
 
-	"hearsay/lab/control"
+	"hearsay/lab/internal/control"
 	"hearsay/lab/internal/site"
-	"hearsay/lab/web"
+	"hearsay/lab/internal/view/web"
 	"hearsay/peer/api"
 	peer "hearsay/peer/cli"
 )

@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"hearsay/internal/tracelabel"
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/fleet"
 	"hearsay/lab/internal/hello"
 	"hearsay/lab/internal/jaeger"
-	"hearsay/lab/internal/news"
-	"hearsay/lab/watch"
-	"hearsay/lab/watch/otlp"
+	"hearsay/lab/internal/kit/otlp"
+	"hearsay/lab/internal/view/news"
+	"hearsay/lab/internal/watch"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 
 	"hearsay/internal/nightly"
 	"hearsay/internal/testkit"
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/fleet"
 	"hearsay/lab/internal/hello"
 	"hearsay/peer/api"
 	"hearsay/peer/keys"

@@ -2,7 +2,7 @@
 // message's trace from the start.
 package hello
 
-import "hearsay/lab/fleet"
+import "hearsay/lab/internal/fleet"
 
 // Topic begins with $, so the filter # does not match it.
 const Topic = "$lab/hello"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strconv"
 
-	"hearsay/lab/scenario"
+	"hearsay/lab/internal/scenario"
 	"hearsay/lab/scenarios"
 )
 

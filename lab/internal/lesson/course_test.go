@@ -9,7 +9,7 @@ import (
 
 	"hearsay/internal/nightly"
 	"hearsay/internal/testkit"
-	"hearsay/lab/internal/framelog"
+	"hearsay/lab/internal/kit/framelog"
 )
 
 // arrivals counts the verbs that arrive while the i-th caption is shown.

@@ -12,11 +12,11 @@ import (
 
 	"hearsay/internal/nightly"
 	"hearsay/internal/testkit"
-	"hearsay/lab/engine"
-	"hearsay/lab/fleet/simfleet"
-	"hearsay/lab/internal/framelog"
-	"hearsay/lab/scenario"
-	"hearsay/lab/watch"
+	"hearsay/lab/internal/engine"
+	"hearsay/lab/internal/fleet/simfleet"
+	"hearsay/lab/internal/kit/framelog"
+	"hearsay/lab/internal/scenario"
+	"hearsay/lab/internal/watch"
 )
 
 func must(t *testing.T, err error) {

@@ -15,7 +15,7 @@ import (
 	"sync"
 
 	"hearsay/internal/quantity"
-	"hearsay/lab/scenario"
+	"hearsay/lab/internal/scenario"
 	"hearsay/lab/scenarios"
 )
 

@@ -7,11 +7,11 @@ import (
 	"fmt"
 	"time"
 
-	"hearsay/lab/engine"
-	"hearsay/lab/fleet/simfleet"
-	"hearsay/lab/internal/framelog"
-	"hearsay/lab/scenario"
-	"hearsay/lab/watch"
+	"hearsay/lab/internal/engine"
+	"hearsay/lab/internal/fleet/simfleet"
+	"hearsay/lab/internal/kit/framelog"
+	"hearsay/lab/internal/scenario"
+	"hearsay/lab/internal/watch"
 )
 
 const (

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"hearsay/lab/watch"
+	"hearsay/lab/internal/watch"
 )
 
 // ring returns the linked peers in the order in which their links connect them, or nil if the links

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"hearsay/lab/watch"
+	"hearsay/lab/internal/watch"
 )
 
 func TestOnlyOneRingOfAllPeersHasAnOrder(t *testing.T) {

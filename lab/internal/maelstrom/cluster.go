@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"hearsay/internal/quantity"
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/fleet"
 	"hearsay/lab/internal/maelstrom/client"
 	"hearsay/lab/internal/maelstrom/history"
 	"hearsay/lab/internal/maelstrom/nemesis"

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/fleet"
 	"hearsay/lab/internal/maelstrom"
 	"hearsay/lab/internal/maelstrom/clustertest"
 	"hearsay/lab/internal/maelstrom/protocol"

@@ -5,7 +5,7 @@ import (
 
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/fleet"
 	"hearsay/lab/internal/maelstrom/linear"
 	"hearsay/lab/internal/maelstrom/workload/broadcast"
 	"hearsay/lab/internal/maelstrom/workload/linkv"

@@ -8,7 +8,7 @@ import (
 
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 
-	"hearsay/lab/watch/otlp"
+	"hearsay/lab/internal/kit/otlp"
 )
 
 var meshSizes = []int{6, 16, 50}

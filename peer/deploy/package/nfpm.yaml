@@ -30,11 +30,11 @@ contents:
   - {src: integration/nemesis/README.md, dst: /usr/share/doc/hearsay/integration/nemesis/README.md, file_info: *text}
   - {src: internal/core/segment/README.md, dst: /usr/share/doc/hearsay/internal/core/segment/README.md, file_info: *text}
   - {src: lab/README.md, dst: /usr/share/doc/hearsay/lab/README.md, file_info: *text}
-  - {src: lab/control/README.md, dst: /usr/share/doc/hearsay/lab/control/README.md, file_info: *text}
+  - {src: lab/internal/control/README.md, dst: /usr/share/doc/hearsay/lab/internal/control/README.md, file_info: *text}
   - {src: lab/internal/maelstrom/README.md, dst: /usr/share/doc/hearsay/lab/internal/maelstrom/README.md, file_info: *text}
-  - {src: lab/scenario/README.md, dst: /usr/share/doc/hearsay/lab/scenario/README.md, file_info: *text}
-  - {src: lab/sim/README.md, dst: /usr/share/doc/hearsay/lab/sim/README.md, file_info: *text}
-  - {src: lab/sim/check/README.md, dst: /usr/share/doc/hearsay/lab/sim/check/README.md, file_info: *text}
+  - {src: lab/internal/scenario/README.md, dst: /usr/share/doc/hearsay/lab/internal/scenario/README.md, file_info: *text}
+  - {src: lab/internal/sim/README.md, dst: /usr/share/doc/hearsay/lab/internal/sim/README.md, file_info: *text}
+  - {src: lab/internal/sim/check/README.md, dst: /usr/share/doc/hearsay/lab/internal/sim/check/README.md, file_info: *text}
   - {src: peer/README.md, dst: /usr/share/doc/hearsay/peer/README.md, file_info: *text}
   - {src: peer/cli/README.md, dst: /usr/share/doc/hearsay/peer/cli/README.md, file_info: *text}
   - {src: internal/core/doctor/README.md, dst: /usr/share/doc/hearsay/internal/core/doctor/README.md, file_info: *text}

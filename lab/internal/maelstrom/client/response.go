@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/fleet"
 	"hearsay/lab/internal/maelstrom/history"
 	"hearsay/lab/internal/maelstrom/oplog"
 	"hearsay/lab/internal/maelstrom/protocol"

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/lab/fleet"
-	"hearsay/lab/internal/framelog"
+	"hearsay/lab/internal/fleet"
+	"hearsay/lab/internal/kit/framelog"
 	"hearsay/lab/internal/maelstrom"
 	"hearsay/lab/internal/maelstrom/client"
 	"hearsay/lab/internal/maelstrom/protocol"

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"hearsay/internal/quantity"
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/fleet"
 	"hearsay/lab/internal/maelstrom/history"
 	"hearsay/lab/internal/maelstrom/protocol"
 )

@@ -3,7 +3,7 @@ package history
 import (
 	"time"
 
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/fleet"
 )
 
 // These event kinds occur only in a fleet of Maelstrom nodes.

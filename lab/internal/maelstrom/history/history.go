@@ -5,7 +5,7 @@ package history
 import (
 	"time"
 
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/fleet"
 )
 
 // History is the record of one run. All parts of a cluster write to it, and the checkers read it.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/fleet"
 )
 
 // Node is what the lab has observed of one node process, from its start to its end. A restart

@@ -3,7 +3,7 @@ package history
 import (
 	"time"
 
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/fleet"
 	"hearsay/lab/internal/maelstrom/protocol"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"hearsay/internal/quantity"
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/fleet"
 	"hearsay/lab/internal/maelstrom/protocol"
 )
 

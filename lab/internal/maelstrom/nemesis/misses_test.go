@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/fleet"
 	"hearsay/lab/internal/maelstrom/nemesis"
 	"hearsay/lab/internal/maelstrom/plantedraft"
 	"hearsay/lab/internal/maelstrom/protocol"

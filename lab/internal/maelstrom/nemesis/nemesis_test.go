@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"hearsay/internal/testkit"
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/fleet"
 	"hearsay/lab/internal/maelstrom"
 	"hearsay/lab/internal/maelstrom/clustertest"
 	"hearsay/lab/internal/maelstrom/history"

@@ -3,7 +3,7 @@ package network
 import (
 	"time"
 
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/fleet"
 )
 
 // clock is the network's time. The nodes run by the wall clock, and this clock follows it unless the network is paused or

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"hearsay/internal/core/wire"
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/fleet"
 	"hearsay/lab/internal/maelstrom/history"
 	"hearsay/lab/internal/maelstrom/oplog"
 	"hearsay/lab/internal/maelstrom/protocol"

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/fleet"
 	"hearsay/lab/internal/maelstrom"
 	"hearsay/lab/internal/maelstrom/client"
 	"hearsay/lab/internal/maelstrom/linear"

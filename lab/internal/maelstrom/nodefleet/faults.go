@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/fleet"
 	"hearsay/lab/internal/maelstrom/client"
 )
 

@@ -13,8 +13,8 @@ import (
 
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 
-	"hearsay/lab/fleet"
-	"hearsay/lab/internal/framelog"
+	"hearsay/lab/internal/fleet"
+	"hearsay/lab/internal/kit/framelog"
 	"hearsay/lab/internal/maelstrom"
 	"hearsay/lab/internal/maelstrom/network"
 	"hearsay/peer/node"

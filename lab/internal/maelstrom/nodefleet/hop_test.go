@@ -17,8 +17,8 @@ import (
 
 	"hearsay/internal/quantity"
 	"hearsay/internal/role"
-	"hearsay/lab/fleet"
-	"hearsay/lab/watch"
+	"hearsay/lab/internal/fleet"
+	"hearsay/lab/internal/watch"
 )
 
 const stampingRole = "stamping"

@@ -18,7 +18,7 @@ import (
 	"syscall"
 
 	"hearsay/internal/role"
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/fleet"
 )
 
 // Each node has a keeper: a second instance of this program that runs as the node's parent process. The keeper holds a pipe

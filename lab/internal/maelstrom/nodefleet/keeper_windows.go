@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/windows"
 
 	"hearsay/internal/job"
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/fleet"
 )
 
 // On Windows, a job object replaces the keeper process. It contains the node and all its descendants, and ends with the lab.

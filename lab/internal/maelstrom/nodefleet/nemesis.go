@@ -3,7 +3,7 @@ package nodefleet
 import (
 	"context"
 
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/fleet"
 	"hearsay/lab/internal/maelstrom/nemesis"
 	"hearsay/lab/internal/maelstrom/oplog"
 )

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
-	"hearsay/lab/fleet"
-	"hearsay/lab/internal/framelog"
+	"hearsay/lab/internal/fleet"
+	"hearsay/lab/internal/kit/framelog"
 )
 
 const (

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"hearsay/internal/quantity"
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/fleet"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"hearsay/internal/quantity"
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/fleet"
 )
 
 // The lab numbers nodes from 1, as it does peers. Maelstrom names them from n0.

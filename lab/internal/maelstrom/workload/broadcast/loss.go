@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"hearsay/lab/fleet"
+	"hearsay/lab/internal/fleet"
 	"hearsay/lab/internal/maelstrom/history"
 )
 

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"hearsay/internal/quantity"
-	"hearsay/lab/fleet"
-	"hearsay/lab/internal/framelog"
+	"hearsay/lab/internal/fleet"
+	"hearsay/lab/internal/kit/framelog"
 	"hearsay/lab/internal/maelstrom"
 	"hearsay/lab/internal/maelstrom/clustertest"
 	"hearsay/lab/internal/maelstrom/history"

@@ -1,0 +1,165 @@
+package docker
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/client"
+
+	"hearsay/internal/hook"
+	"hearsay/lab/internal/fleet"
+)
+
+// Attach returns the peers of a running compose project. Close leaves them running, and ends all network faults.
+func Attach(ctx context.Context, cfg Config) (*Fleet, error) {
+	f, err := connect(ctx, cfg)
+	if err != nil {
+		return nil, err
+	}
+	if err := f.attach(ctx); err != nil {
+		f.Close()
+		return nil, err
+	}
+	return f, nil
+}
+
+func (f *Fleet) attach(ctx context.Context) error {
+	f.project = f.cfg.Project
+	f.attached = true
+	f.Attached()
+	found, err := f.replicas(ctx)
+	if err != nil {
+		return err
+	}
+	const start = "start one with: docker compose up -d --build --scale peer=6 --wait"
+	var running []string // projects
+	for _, c := range found {
+		if c.state == container.StateRunning && !slices.Contains(running, c.project) {
+			running = append(running, c.project)
+		}
+	}
+	switch {
+	case f.project != "" && len(found) == 0 && !f.cfg.later:
+		return fmt.Errorf("the compose project %q has no container of a service %q; %s", f.project, service, start)
+	case f.project != "":
+	case len(running) == 0:
+		return fmt.Errorf("no compose project with a service %q runs here; %s. Or have the lab start containers itself, with --own", service, start)
+	case len(running) > 1:
+		slices.Sort(running)
+		return fmt.Errorf("several compose projects run here: name one with --project: %s", strings.Join(running, ", "))
+	default:
+		f.project = running[0]
+		found = slices.DeleteFunc(found, func(c replica) bool { return c.project != f.project })
+	}
+	f.Doing.Lock()
+	defer f.Doing.Unlock()
+	for _, c := range found {
+		f.placeOf(c)
+	}
+	if err := f.joinRunning(ctx, found); err != nil {
+		return err
+	}
+	f.startFollowing()
+	return nil
+}
+
+type replica struct {
+	project   string
+	number    int
+	container string
+	state     container.ContainerState
+	exit      string // Exited (137) 3 seconds ago
+	endpoint  string // the engine's ID of its connection to the network; empty if it has none
+}
+
+// replicaOf describes the container of the peer with that number.
+func (f *Fleet) replicaOf(c *container.Summary, number int) replica {
+	r := replica{project: c.Labels[labelProject], number: number, container: c.ID, state: c.State, exit: c.Status}
+	if c.NetworkSettings != nil {
+		if e := f.endpointOf(c.NetworkSettings.Networks); e != nil {
+			r.endpoint = e.EndpointID
+		}
+	}
+	return r
+}
+
+func (c replica) alive() bool {
+	return c.state == container.StateRunning || c.state == container.StatePaused
+}
+
+func (c replica) place() *place {
+	return &place{Key: c.container, Info: fleet.Peer{Number: c.number, Name: fmt.Sprintf("%s-%d", service, c.number)}}
+}
+
+// replicas are the project's peers, those that have ended too. Without a project they are those of all.
+func (f *Fleet) replicas(ctx context.Context) (found []replica, err error) {
+	if len(f.adopted) > 0 {
+		return f.adoptedReplicas(ctx)
+	}
+	which := make(client.Filters).Add("label", labelService+"="+service)
+	if f.project != "" {
+		which.Add("label", labelProject+"="+f.project)
+	}
+	list, err := f.docker.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: which})
+	for _, c := range list.Items {
+		n, bad := strconv.Atoi(c.Labels[labelNumber])
+		if bad == nil && n > 0 && c.Labels[labelOneOff] != "True" && len(found) < MaxPeers {
+			found = append(found, f.replicaOf(&c, n))
+		}
+	}
+	return found, err
+}
+
+// join begins a run of a container that runs or is paused. The caller then calls admit.
+func (f *Fleet) join(ctx context.Context, p *place) error {
+	ctx, cancel := context.WithTimeout(ctx, startWithin)
+	defer cancel()
+	r := &run{fleet: f, place: p, number: p.Info.Run + 1}
+	if err := r.locate(ctx); err != nil {
+		return fmt.Errorf("%s: %w", p.Info.Name, err)
+	}
+	if r.foundPaused {
+		r.begin("")
+		f.SetPaused(p, true)
+		return nil
+	}
+	// The helper must be listening before the run begins. From then on each message is expected at this peer, and one that
+	// arrived unobserved would count as lost.
+	r.early.hold()
+	helper, err := r.help(ctx)
+	if err != nil {
+		return err
+	}
+	r.talk = helper
+	_, err = helper.agent.Do(ctx, hook.Request{Do: hook.DoGo})
+	if err == nil && !f.Network.Whole() {
+		err = r.filter(ctx) // The peer needs its own filter before the others admit it.
+	}
+	if err != nil {
+		r.release()
+		return fmt.Errorf("the helper of %s: %w", p.Info.Name, err)
+	}
+	r.begin(helper.hello.ID)
+	r.early.release()
+	return nil
+}
+
+// begin announces the run of an attached container, whose peer has that ID.
+func (r *run) begin(id string) {
+	r.fleet.Mu.Lock()
+	r.place.Info.ID = id
+	r.fleet.Mu.Unlock()
+	r.fleet.Began(r.place, r, r.number)
+}
+
+// admit applies the network's faults to the peers that have just joined. The caller holds Doing.
+func (f *Fleet) admit(ctx context.Context) error {
+	if f.Network.Whole() {
+		return nil
+	}
+	return f.Obey(ctx)
+}

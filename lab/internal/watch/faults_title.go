@@ -1,0 +1,76 @@
+package watch
+
+import (
+	"strings"
+
+	"hearsay/internal/quantity"
+	"hearsay/lab/internal/fleet"
+)
+
+// A fault has one title, which the log, the page and the trace all show. It claims only what the
+// lab knows. For example, the lab cannot tell a restarted container from a new one of that name.
+
+// injectedPhrases says what the lab has done to a peer, and observedPhrases what it has seen.
+var (
+	injectedPhrases = map[fleet.FaultKind]string{
+		fleet.Kill:      "was killed",
+		fleet.Stop:      "was stopped",
+		fleet.Start:     "was started",
+		fleet.Pause:     "was paused",
+		fleet.Resume:    "is back",
+		fleet.Partition: "was cut off",
+		fleet.Isolate:   "was isolated",
+	}
+	observedPhrases = map[fleet.FaultKind]string{
+		fleet.Kill:    "was killed",
+		crash:         "died",
+		fleet.Stop:    "left",
+		fleet.Start:   "joined",
+		fleet.Pause:   "stopped answering",
+		silence:       "went silent",
+		fleet.Isolate: "was disconnected",
+		fleet.Resume:  "is back",
+		fleet.Heal:    "is back",
+	}
+	pluralVerbs = strings.NewReplacer("was ", "were ", "is ", "are ")
+)
+
+// title says in a few words what a fault did to the given peers.
+func (fl *faultLog) title(f *Fault, peers []int) string {
+	switch {
+	case f.did.Kind == fleet.Heal:
+		return "the network was repaired"
+	case len(f.did.Groups) > 2:
+		return "the network was cut into " + quantity.Count(len(f.did.Groups), "side")
+	}
+	var names []string
+	for _, n := range peers {
+		names = append(names, quantity.Plain(fl.roster.name(n)))
+	}
+	phrase := f.phrase()
+	if len(peers) > 1 {
+		phrase = pluralVerbs.Replace(phrase)
+	}
+	return quantity.Names(names) + " " + phrase
+}
+
+// phrase is the part of a title that follows the name of one peer.
+func (f *Fault) phrase() string {
+	switch did := f.did; {
+	case f.Observed:
+		return observedPhrases[f.Kind]
+	case did.Leave:
+		return "left"
+	case did.Power:
+		return "lost power"
+	case did.Kind == fleet.Delay && did.By == (quantity.Spread{}):
+		return "is no longer delayed"
+	case did.Kind == fleet.Delay:
+		return "is delayed by " + did.By.String()
+	case did.Kind == fleet.Loss && did.Share == 0:
+		return "stopped losing packets"
+	case did.Kind == fleet.Loss:
+		return "began to lose " + did.Share.String() + " of packets"
+	}
+	return injectedPhrases[f.Kind]
+}
