@@ -16,7 +16,6 @@ import (
 	"hearsay/internal/quantity"
 	"hearsay/internal/units"
 	"hearsay/lab/internal/control"
-	"hearsay/lab/internal/legend"
 	"hearsay/lab/internal/maelstrom"
 	"hearsay/lab/internal/view/graph"
 	"hearsay/lab/internal/view/top"
@@ -72,7 +71,7 @@ func peerTable(st *control.Status) string {
 	if st.Engine == maelstrom.Engine {
 		return table // nodes have neighbors, and no links
 	}
-	return table + "\n" + legend.Links
+	return table + "\n" + top.Legend
 }
 
 // peerArgs are peers as people name them, in one word or several.

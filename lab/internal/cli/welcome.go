@@ -10,9 +10,8 @@ import (
 	"time"
 
 	"hearsay/internal/tracelabel"
+	"hearsay/lab/internal/control"
 	"hearsay/lab/internal/fleet"
-	"hearsay/lab/internal/hello"
-	"hearsay/lab/internal/jaeger"
 	"hearsay/lab/internal/kit/otlp"
 	"hearsay/lab/internal/view/news"
 	"hearsay/lab/internal/watch"
@@ -57,7 +56,7 @@ func (c *upCmd) welcome(ctx context.Context, l *lab, con *console) {
 		w.Formed = trace
 		w.Victim = victim.Number
 	})
-	formed := jaeger.TraceURL(page, trace)
+	formed := control.TraceURL(page, trace)
 	text := ""
 	if c.Hello || c.Stack != "" {
 		text = c.firstSteps(ctx, l, page, formed)
@@ -158,7 +157,7 @@ func (l *lab) sayHello(ctx context.Context, page string) string {
 	ctx, cancel := context.WithTimeout(ctx, answerWithin)
 	defer cancel()
 	state := l.Watch.State()
-	post := hello.Post()
+	post := helloPost()
 	sent, err := fleet.Send(tracelabel.With(ctx, tracelabel.Person), l.Fleet, leafOf(state), post)
 	if err != nil {
 		return "not sent: " + err.Error()
@@ -172,7 +171,7 @@ func (l *lab) sayHello(ctx context.Context, page string) string {
 	// The address is right even if some spans arrive only after the timeout.
 	store := l.Watch.Store()
 	_ = l.Watch.Until(ctx, func(m *watch.Model) bool { return len(store.Spans(trace)) >= m.Running() })
-	return cmp.Or(jaeger.TraceURL(page, sent.TraceID), "trace "+sent.TraceID)
+	return cmp.Or(control.TraceURL(page, sent.TraceID), "trace "+sent.TraceID)
 }
 
 // leafOf returns a running peer with the fewest eager links, whose message takes several hops.

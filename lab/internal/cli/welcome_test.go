@@ -7,7 +7,6 @@ import (
 	"hearsay/internal/nightly"
 	"hearsay/internal/testkit"
 	"hearsay/lab/internal/fleet"
-	"hearsay/lab/internal/hello"
 	"hearsay/peer/api"
 	"hearsay/peer/keys"
 	"hearsay/peer/node"
@@ -23,7 +22,7 @@ func TestAWatchingLabSendsItsMessageOnlyIfAsked(t *testing.T) {
 	for flag, first := range map[string]string{"--hello": "hello from the lab", "--hello=false": "the user's"} {
 		at := startReplicas(t, func() *keys.Ring { return nil })
 		client := api.NewClient(at[0])
-		reader, err := client.Subscribe(t.Context(), node.ListenOptions{Topics: []string{hello.Topic}})
+		reader, err := client.Subscribe(t.Context(), node.ListenOptions{Topics: []string{helloTopic}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -32,7 +31,7 @@ func TestAWatchingLabSendsItsMessageOnlyIfAsked(t *testing.T) {
 		s.wait("all peers are linked to each other")
 		// The lab's message may still be in flight, so only its absence needs a later message as proof.
 		if flag != "--hello" {
-			if _, err := client.Post(t.Context(), node.Post{Topic: hello.Topic, Text: []byte(first)}, ""); err != nil {
+			if _, err := client.Post(t.Context(), node.Post{Topic: helloTopic, Text: []byte(first)}, ""); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"hearsay/lab/internal/fleet"
-	"hearsay/lab/internal/jaeger"
 	"hearsay/lab/internal/watch"
 )
 
@@ -47,7 +46,7 @@ func (s *Server) routes() {
 
 // traceURL returns the address of a trace in Jaeger's page, or "" if the lab knows no such page.
 func (s *Server) traceURL(trace string) string {
-	return jaeger.TraceURL(cmp.Or(s.cfg.Jaeger, s.cfg.TracePage), trace)
+	return TraceURL(cmp.Or(s.cfg.Jaeger, s.cfg.TracePage), trace)
 }
 
 // Handle has requests answered with what f returns, as JSON.

@@ -6,7 +6,6 @@ import (
 
 	"hearsay/lab/internal/fleet"
 	"hearsay/lab/internal/fleet/simfleet"
-	"hearsay/lab/internal/hello"
 	"hearsay/lab/internal/watch"
 )
 
@@ -57,7 +56,7 @@ func TestTheHiddenGreetingIsShownFromItsSpans(t *testing.T) {
 	l.must(l.Do(t.Context(), fleet.New(nil, 4)))
 	l.until("meshed", func(s *watch.State) bool { return s.Figures.Meshed && len(s.Peers) == 4 })
 
-	post := hello.Post()
+	post := fleet.Post{Topic: "$lab/hello", Text: []byte("hello from the lab"), Hidden: true, Transient: true}
 	sent, err := l.Post(t.Context(), 2, post)
 	l.must(err)
 	w.Describe(sent.ID, &post)

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"hearsay/internal/quantity"
+	"hearsay/lab/internal/control"
 	"hearsay/lab/internal/fleet"
-	"hearsay/lab/internal/jaeger"
 	"hearsay/lab/internal/watch"
 )
 
@@ -179,7 +179,7 @@ func (l *Log) recovery(names string, f *watch.Fault, a watch.Aftermath) string {
 	default:
 		line = "with " + names + ", " + line
 	}
-	if url := jaeger.TraceURL(cmp.Or(l.Jaeger, l.TracePage), f.Trace); url != "" {
+	if url := control.TraceURL(cmp.Or(l.Jaeger, l.TracePage), f.Trace); url != "" {
 		line += ". Trace: " + url
 	}
 	return line

@@ -10,7 +10,6 @@ import (
 
 	"hearsay/internal/quantity"
 	"hearsay/lab/internal/control"
-	"hearsay/lab/internal/legend"
 	"hearsay/lab/internal/maelstrom"
 	"hearsay/lab/internal/maelstrom/protocol"
 	"hearsay/lab/internal/watch"
@@ -69,7 +68,7 @@ func (m *model) render() string {
 		}
 	}
 	if m.help {
-		help := legend.Links
+		help := Legend
 		if m.status.Engine == maelstrom.Engine {
 			help = "NEIGHBORS are those in the topology that a node can reach."
 		}

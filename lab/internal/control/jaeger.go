@@ -1,5 +1,4 @@
-// Package jaeger builds URLs for Jaeger's web UI.
-package jaeger
+package control
 
 import "strings"
 
