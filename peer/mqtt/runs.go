@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/shell/disk"
 	"hearsay/peer/mqtt/internal/textfile"
 )
 
@@ -38,5 +39,6 @@ func recordRun(folder string, self wire.ID) (earlier []wire.ID, err error) {
 	for _, id := range runs {
 		earlier = append(earlier, wire.ID(id))
 	}
-	return earlier, textfile.Replace(path, strings.Join(append(runs, string(self)), "\n"))
+	runs = append(runs, string(self))
+	return earlier, disk.Replace(path, []byte(strings.Join(runs, "\n")+"\n"), 0o600)
 }

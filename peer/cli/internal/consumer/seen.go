@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -159,7 +158,7 @@ func (v *valuesSeen) rewrite() error {
 	if !v.pending {
 		lines = appendSeen(lines, completeWord, v.filters)
 	}
-	if err := replaceFile(v.path, lines); err != nil {
+	if err := disk.Replace(v.path, lines, 0o644); err != nil {
 		return bookmark.SaveError(err)
 	}
 	v.unsaved = v.unsaved[:0]
@@ -336,21 +335,4 @@ func (v *valuesSeen) save() error {
 	v.unsaved = v.unsaved[:0]
 	v.hasEvent = false
 	return nil
-}
-
-// replaceFile writes a file under another name first, so that a crash leaves the old one or the new one.
-func replaceFile(path string, data []byte) error {
-	temporary, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*")
-	if err != nil {
-		return err
-	}
-	_, err = temporary.Write(data)
-	if err = errors.Join(err, temporary.Chmod(0o644), temporary.Sync(), temporary.Close()); err == nil {
-		err = disk.Rename(temporary.Name(), path)
-	}
-	if err != nil {
-		_ = os.Remove(temporary.Name()) // report the first error, not this one
-		return err
-	}
-	return disk.SyncFolder(filepath.Dir(path))
 }

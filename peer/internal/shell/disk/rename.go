@@ -3,7 +3,9 @@ package disk
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
+	"path/filepath"
 	"runtime"
 	"syscall"
 	"time"
@@ -40,4 +42,23 @@ func retryInUse(system string, rename func() error) error {
 			return fmt.Errorf("another program has kept the file open for %v, or it is read-only; close that program, or make the file writable: %w", inUseFor, err)
 		}
 	}
+}
+
+// Replace writes data to PATH.new, syncs that file and renames it. After a crash or a power cut,
+// path therefore has either its old or its new content. The temporary name is fixed, so that
+// crashes leave at most one file behind. Only one caller at a time may replace a path.
+func Replace(path string, data []byte, mode fs.FileMode) error {
+	file, err := os.OpenFile(path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode)
+	if err != nil {
+		return err
+	}
+	_, err = file.Write(data)
+	if err = errors.Join(err, file.Sync(), file.Close()); err == nil {
+		err = Rename(file.Name(), path)
+	}
+	if err != nil {
+		_ = os.Remove(file.Name()) // report the first error, not this one
+		return err
+	}
+	return SyncFolder(filepath.Dir(path))
 }

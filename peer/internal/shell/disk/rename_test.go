@@ -3,6 +3,7 @@ package disk
 import (
 	"errors"
 	"os"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -39,5 +40,22 @@ func TestARenameWaitsOnWindowsForAFileThatIsOpen(t *testing.T) {
 				t.Errorf("%s: %v after %v, want %q after %v", c.name, err, took, c.says, c.takes)
 			}
 		})
+	}
+}
+
+func TestReplaceLeavesOnlyTheNewContent(t *testing.T) {
+	folder := t.TempDir()
+	path := filepath.Join(folder, "runs")
+	for _, name := range []string{path, path + ".new"} { // A crash has left the second file behind.
+		if err := os.WriteFile(name, []byte("the old, longer content"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := Replace(path, []byte("new"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	content, _ := os.ReadFile(path)
+	if files, _ := os.ReadDir(folder); string(content) != "new" || len(files) != 1 {
+		t.Errorf("the file has %q, and the folder has %v", content, files)
 	}
 }

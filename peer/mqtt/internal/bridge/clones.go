@@ -11,6 +11,7 @@ import (
 
 	"hearsay/internal/core/mqtt/bridging"
 	"hearsay/internal/core/mqtt/lineage"
+	"hearsay/peer/internal/shell/disk"
 	"hearsay/peer/mqtt/internal/convert"
 	"hearsay/peer/mqtt/internal/gate"
 	"hearsay/peer/mqtt/internal/textfile"
@@ -64,7 +65,7 @@ func (b *Bridge) recordRun(ctx context.Context) error {
 	runs = runs.With(rand.Text()[:lineage.RunLen])
 	// Sync the file before any remote peer learns of this run.
 	// If a power cut lost the entry, this peer would later mistake its own run for that of a copied folder.
-	if err := textfile.Replace(path, runs.String()); err != nil {
+	if err := disk.Replace(path, []byte(runs.String()+"\n"), 0o600); err != nil {
 		return err
 	}
 	b.dialer.lineage = runs
