@@ -1,6 +1,7 @@
 package keys
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -13,6 +14,7 @@ import (
 
 	"hearsay/internal/paste"
 	"hearsay/internal/redact"
+	"hearsay/internal/textfile"
 )
 
 const (
@@ -113,15 +115,28 @@ func beneath(dir, path string) bool {
 	return err == nil && dir != "" && strings.HasPrefix(abs, filepath.Clean(dir)+"/")
 }
 
-// windows takes away what Windows adds to ASCII: a byte order mark and, as PowerShell writes it, a zero beside each letter.
-var windows = strings.NewReplacer("\ufeff", "", "\xff\xfe", "", "\xfe\xff", "", "\x00", "")
+// padding is what remains if Windows has appended to a key file, or if two files were joined: the
+// zero beside each letter of UTF-16, and a second byte order mark.
+var padding = strings.NewReplacer("\x00", "", "\ufeff", "", "\xff\xfe", "", "\xfe\xff", "")
+
+// textOf decodes a key file. A rotation appends a key with `>>`, which writes the shell's encoding
+// and not the file's. So the file's byte order mark applies only up to the first key in ASCII.
+func textOf(data []byte) (string, error) {
+	marked, _, _ := bytes.Cut(data, []byte(prefix))
+	text, err := textfile.Decode(marked)
+	return padding.Replace(string(text) + string(data[len(marked):])), err
+}
 
 // ParseFile reads the contents of a key file: one key on each line. Empty lines, comments from # on, and a key that
 // was there before are skipped.
 func ParseFile(data []byte) ([]Key, error) {
+	content, err := textOf(data)
+	if err != nil {
+		return nil, err
+	}
 	var keys []Key
 	number := 0
-	for line := range strings.Lines(windows.Replace(string(data))) {
+	for line := range strings.Lines(content) {
 		number++
 		line = strings.TrimSpace(line)
 		if line == "" || line[0] == '#' {

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"hearsay/internal/testkit"
 )
 
 func TestKeyFiles(t *testing.T) {
@@ -24,9 +26,13 @@ func TestKeyFiles(t *testing.T) {
 		{"without a last newline", key, 1, ""},
 		{"comments, spaces and Windows", "# ours\r\n\r\n  " + key + " \r\n#" + key + "\n", 1, ""},
 		{"with a byte order mark", "\ufeff" + key + "\n", 1, ""},
-		{"UTF-16, as PowerShell writes it", utf16Text(binary.LittleEndian, key+"\r\n"+others), 3, ""},
-		{"UTF-16 with the other byte first", utf16Text(binary.BigEndian, key+"\r\n"+others), 3, ""},
-		{"UTF-16, mistyped", utf16Text(binary.LittleEndian, string(flipped)), 0, "line 1: the key is mistyped: its checksum is wrong; copy the line again"},
+		{"UTF-16, as PowerShell writes it", testkit.UTF16(binary.LittleEndian, key+"\r\n"+others), 3, ""},
+		{"UTF-16 with the other byte first", testkit.UTF16(binary.BigEndian, key+"\r\n"+others), 3, ""},
+		{"UTF-16, mistyped", testkit.UTF16(binary.LittleEndian, string(flipped)), 0, "line 1: the key is mistyped: its checksum is wrong; copy the line again"},
+		{"UTF-16, to which Linux has appended", testkit.UTF16(binary.LittleEndian, key+"\r\n") + others, 3, ""},
+		{"UTF-8, to which PowerShell has appended", key + "\n" + testkit.UTF16(binary.LittleEndian, others)[2:], 3, ""},
+		{"two files joined", "\ufeff" + key + "\r\n\ufeff" + others, 3, ""},
+		{"UTF-16, cut short", testkit.UTF16(binary.LittleEndian, key)[:51], 0, "it begins as UTF-16, and is cut short or damaged; save it as UTF-8"},
 		{"three keys", key + "\n" + others, 3, ""},
 		{"one key four times", strings.Repeat(key+"\n", 4), 1, ""},
 		{"four keys", key + "\n" + others + key + "\n" + Generate(), 0, "line 5: there are more than 3 keys; remove the oldest"},
@@ -47,15 +53,6 @@ func TestKeyFiles(t *testing.T) {
 			t.Errorf("%s: %d keys, %v; want %d and %q", test.name, len(keys), err, test.keys, test.err)
 		}
 	}
-}
-
-// utf16Text is an ASCII text in UTF-16, with a byte order mark.
-func utf16Text(order binary.AppendByteOrder, text string) string {
-	b := order.AppendUint16(nil, 0xfeff)
-	for _, c := range text {
-		b = order.AppendUint16(b, uint16(c))
-	}
-	return string(b)
 }
 
 func TestReadFile(t *testing.T) {
@@ -135,7 +132,7 @@ func TestReload(t *testing.T) {
 func FuzzParseFile(f *testing.F) {
 	f.Add([]byte("hearsay-key-1:" + strings.Repeat("a", 56)))
 	f.Add([]byte("# old\n" + Generate() + "\n" + Generate()))
-	f.Add([]byte(utf16Text(binary.LittleEndian, "# new\r\n"+Generate()+"\r\n")))
+	f.Add([]byte(testkit.UTF16(binary.LittleEndian, "# new\r\n"+Generate()+"\r\n")))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		keys, err := ParseFile(data)
 		if (err == nil) != (len(keys) > 0) || len(keys) > MaxKeys {

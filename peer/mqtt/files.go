@@ -11,8 +11,8 @@ import (
 	"sync/atomic"
 
 	"hearsay/internal/redact"
+	"hearsay/internal/textfile"
 	"hearsay/peer/internal/format/access"
-	"hearsay/peer/mqtt/internal/textfile"
 	"hearsay/peer/node"
 )
 

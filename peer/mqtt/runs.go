@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"hearsay/internal/core/wire"
+	"hearsay/internal/textfile"
 	"hearsay/peer/internal/shell/disk"
-	"hearsay/peer/mqtt/internal/textfile"
 )
 
 const (

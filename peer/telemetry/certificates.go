@@ -6,8 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"sync"
+
+	"hearsay/internal/textfile"
 )
 
 // pemFile is a file that a variable names. Its errors name only the variable, because some people
@@ -23,14 +24,14 @@ func (f pemFile) read() ([]byte, error) {
 	if f.path == "" {
 		return nil, fmt.Errorf("%s is not set; a client certificate needs both its file and that of its key", f.variable)
 	}
-	pem, err := os.ReadFile(f.path)
+	pem, err := textfile.Read(f.path)
 	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
 		err = pathErr.Err
 	}
 	if err != nil {
 		return nil, fmt.Errorf("the file in %s cannot be read (%w); name a PEM file that the peer's user may read", f.variable, err)
 	}
-	return pem, nil
+	return []byte(pem), nil
 }
 
 // certificates holds the TLS files of one signal.

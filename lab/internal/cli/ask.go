@@ -14,6 +14,7 @@ import (
 
 	"hearsay/internal/core/wire"
 	"hearsay/internal/quantity"
+	"hearsay/internal/textfile"
 	"hearsay/internal/units"
 	"hearsay/lab/internal/control"
 	"hearsay/lab/internal/maelstrom"
@@ -181,7 +182,7 @@ var errNotUTF8 = errors.New("the text is not UTF-8: the lab can only send and sh
 func (c *sendCmd) Run(ctx context.Context, s streams) error {
 	text := strings.Join(c.Text, " ")
 	if text == "-" {
-		data, err := io.ReadAll(io.LimitReader(s.in, wire.MaxBody+1)) // the lab refuses more than MaxBody
+		data, err := io.ReadAll(io.LimitReader(textfile.NewReader(s.in), wire.MaxBody+1)) // the lab refuses more than MaxBody
 		if err != nil {
 			return err
 		}

@@ -13,6 +13,7 @@ import (
 
 	"hearsay/internal/core/planted"
 	"hearsay/internal/quantity"
+	"hearsay/internal/textfile"
 	"hearsay/lab/internal/sim"
 	"hearsay/lab/internal/sim/armed"
 	"hearsay/lab/internal/sim/budget"
@@ -285,6 +286,9 @@ func (c *simCheckCmd) read(in io.Reader) (*check.Schedule, error) {
 		b, err = io.ReadAll(in)
 	} else {
 		b, err = os.ReadFile(c.Replay)
+	}
+	if err == nil {
+		b, err = textfile.Decode(b)
 	}
 	if err != nil {
 		return nil, err

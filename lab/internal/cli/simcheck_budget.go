@@ -2,9 +2,9 @@ package cli
 
 import (
 	"errors"
-	"os"
 	"strings"
 
+	"hearsay/internal/textfile"
 	"hearsay/lab/internal/sim/budget"
 )
 
@@ -21,11 +21,11 @@ func (c *simCheckCmd) readBudget() (budget.Table, error) {
 	if c.Budget == "" {
 		return budget.Table{}, nil
 	}
-	text, err := os.ReadFile(c.Budget)
+	text, err := textfile.Read(c.Budget)
 	if err != nil {
 		return budget.Table{}, err
 	}
-	return budget.Find(string(text), c.kind(), c.Peers.String())
+	return budget.Find(text, c.kind(), c.Peers.String())
 }
 
 // overBudget returns an error that names each row that is over the budget, or nil.

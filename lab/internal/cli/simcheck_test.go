@@ -181,3 +181,12 @@ func TestSimCheckDigestDependsOnTheSeedsAlone(t *testing.T) {
 		t.Error("the digest leaves out the last seed")
 	}
 }
+
+func TestSimCheckReplaysAScheduleAsItIsSaved(t *testing.T) {
+	t.Parallel()
+	for form, path := range testkit.SavedFiles(t, "peers 2 # Büro\n0s start 1,2\n1s end\n") {
+		if code, _, stderr := simCheck(t, "--replay", path); code != 0 {
+			t.Errorf("%s: exit %d: %s", form, code, stderr)
+		}
+	}
+}

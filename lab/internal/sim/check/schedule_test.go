@@ -119,8 +119,8 @@ func TestParseComplaints(t *testing.T) {
 
 // A schedule is written by hand, too, with remarks.
 func TestParseByHand(t *testing.T) {
-	s, err := Parse("\ufeff" + `
-		peers 3     # a small one, with a byte order mark
+	s, err := Parse(`
+		peers 3     # a small one
 		multicast yes
 
 		0s   start 1,2,3

@@ -75,7 +75,7 @@ func Parse(text string) (*Schedule, error) {
 	}
 	s := &Schedule{}
 	had := map[string]bool{}
-	for i, l := range strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n") {
+	for i, l := range strings.Split(text, "\n") {
 		l, _, _ = strings.Cut(l, "#")
 		words := strings.Fields(l)
 		if len(words) == 0 {

@@ -10,9 +10,11 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"hearsay/internal/lazy"
+	"hearsay/internal/textfile"
 	"hearsay/peer/internal/shell/disk"
 )
 
@@ -99,22 +101,22 @@ func ReadFile(path string) (string, error) {
 	if !info.Mode().IsRegular() {
 		return "", fmt.Errorf("%s is not a regular file", path)
 	}
-	var found [][]byte
+	var found []string
 	if info.Size() <= maxFileBytes {
-		data, err := os.ReadFile(path)
+		text, err := textfile.Read(path)
 		if err != nil {
 			return "", err
 		}
-		written := bytes.ReplaceAll(data, []byte{0}, nil)
-		found = fileForm().FindSubmatch(written)
-		if found != nil && len(written) < len(data) {
+		written := strings.ReplaceAll(text, "\x00", "")
+		found = fileForm().FindStringSubmatch(written)
+		if found != nil && len(written) < len(text) {
 			return "", nil
 		}
 	}
 	if found == nil {
 		return "", fmt.Errorf("%s holds something else, and would be overwritten", path)
 	}
-	return string(found[1]), nil
+	return found[1], nil
 }
 
 // SyncEachWrite makes Print sync the position to disk. After a power cut, the resume file then has an earlier position instead

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"hearsay/internal/testkit"
 )
 
 func must(t *testing.T, err error) {
@@ -126,5 +128,14 @@ func TestClaimKeepsForeignContent(t *testing.T) {
 	_, kept, _ := strings.Cut(warnings[0], "is kept in ")
 	if data, err := os.ReadFile(kept); string(data) != "precious" {
 		t.Errorf("the copy has %q (%v)", data, err)
+	}
+}
+
+func TestAPositionIsReadAsAnEditorSavesIt(t *testing.T) {
+	const position = "AQID-_x"
+	for form, path := range testkit.SavedFiles(t, position+"\n") {
+		if got, err := ReadFile(path); err != nil || got != position {
+			t.Errorf("%s: got %q (%v)", form, got, err)
+		}
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"os"
+
+	"hearsay/internal/textfile"
 )
 
 // A Sidecar is an additional file that a subscriber keeps next to its resume file FILE, such as
@@ -43,10 +45,11 @@ func keepForeign(resume string, warn func(string), sidecars []Sidecar) error {
 }
 
 func hasPosition(data []byte) bool {
-	found := fileForm().FindSubmatch(data)
-	if found == nil {
+	text, err := textfile.Decode(data)
+	found := fileForm().FindSubmatch(text)
+	if err != nil || found == nil {
 		return false
 	}
-	_, err := checked(string(found[1]))
+	_, err = checked(string(found[1]))
 	return err == nil
 }

@@ -3,7 +3,6 @@
 package settings
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -18,10 +17,10 @@ import (
 
 	"hearsay/internal/core/doctor"
 	"hearsay/internal/redact"
+	"hearsay/internal/textfile"
 	"hearsay/peer/cli/internal/cmdflag"
 	"hearsay/peer/cli/internal/envfile"
 	"hearsay/peer/cli/internal/iostreams"
-	"hearsay/peer/cli/internal/textinput"
 )
 
 // maxSettings bounds a settings file, so that a wrong path such as /dev/zero is an error.
@@ -156,7 +155,7 @@ func Read(path string) (variables map[string]string, mistakes []string, err erro
 	if len(raw) > maxSettings {
 		return nil, nil, fmt.Errorf("%s has more than %d bytes; name a file of NAME=VALUE lines", path, maxSettings)
 	}
-	text, err := io.ReadAll(textinput.DecodeText(bytes.NewReader(raw)))
+	text, err := textfile.Decode(raw)
 	if err != nil {
 		return nil, nil, fmt.Errorf("%s: %w", path, err)
 	}

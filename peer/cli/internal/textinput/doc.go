@@ -1,3 +1,2 @@
-// Package textinput reads messages and lines from text that may have a byte order mark, UTF-16 or
-// Windows line ends.
+// Package textinput reads messages and lines from standard input, which may have Windows line ends.
 package textinput

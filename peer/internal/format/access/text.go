@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 )
 
-// byteOrderMark appears at the start of files saved on Windows, and in later lines if such files were concatenated.
+// byteOrderMark begins a later line if files from Windows were concatenated. Decoding removes only the first one.
 const byteOrderMark = "\ufeff"
 
 // trimLine removes a byte order mark and surrounding whitespace from a line.

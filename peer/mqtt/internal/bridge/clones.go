@@ -11,10 +11,10 @@ import (
 
 	"hearsay/internal/core/mqtt/bridging"
 	"hearsay/internal/core/mqtt/lineage"
+	"hearsay/internal/textfile"
 	"hearsay/peer/internal/shell/disk"
 	"hearsay/peer/mqtt/internal/convert"
 	"hearsay/peer/mqtt/internal/gate"
-	"hearsay/peer/mqtt/internal/textfile"
 	"hearsay/peer/mqtt/internal/wait"
 )
 

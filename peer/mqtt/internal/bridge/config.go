@@ -6,7 +6,6 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
 	"math"
 	"slices"
@@ -15,7 +14,7 @@ import (
 	"hearsay/internal/core/mqtt/bridging"
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/redact"
-	"hearsay/peer/mqtt/internal/textfile"
+	"hearsay/internal/textfile"
 	"hearsay/peer/mqtt/internal/transport"
 	"hearsay/peer/node"
 )
@@ -163,14 +162,16 @@ func (c *Config) readSecrets() (s secrets, err error) {
 	case c.Cert == "" || c.Key == "":
 		return s, fieldError("Cert", errors.New("a certificate and its key belong together: name both files"))
 	default:
-		pair, err := tls.LoadX509KeyPair(c.Cert, c.Key)
-		unreadable, isPath := errors.AsType[*fs.PathError](err)
-		switch {
-		case isPath && unreadable.Path != c.Cert:
-			return s, fieldError("Key", redact.FileError(err))
-		case isPath:
+		cert, err := textfile.Read(c.Cert)
+		if err != nil {
 			return s, fieldError("Cert", redact.FileError(err))
-		case err != nil:
+		}
+		key, err := textfile.Read(c.Key)
+		if err != nil {
+			return s, fieldError("Key", redact.FileError(err))
+		}
+		pair, err := tls.X509KeyPair([]byte(cert), []byte(key))
+		if err != nil {
 			return s, fieldError("Cert", fmt.Errorf("%w; give a certificate and its key, in PEM", err))
 		}
 		s.tls.Certificates = []tls.Certificate{pair}

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/internal/testkit"
+	"hearsay/peer/mqtt/internal/mqtttest"
 	"hearsay/peer/node"
 )
 
@@ -69,6 +71,18 @@ func TestAWebSocketAddressHasDefaultsAndShowsNoQuery(t *testing.T) {
 			t.Errorf("%s: %v", text, err)
 		case err == nil && list[0].String()+" "+list[0].Resource != want:
 			t.Errorf("%s: got %v %s, want %q", text, list[0], list[0].Resource, want)
+		}
+	}
+}
+
+func TestABridgeReadsItsFilesAsTheyAreSaved(t *testing.T) {
+	cert, key := mqtttest.SelfSigned(t, "shop7")
+	certs := testkit.SavedFiles(t, testkit.FileText(t, cert))
+	keys := testkit.SavedFiles(t, testkit.FileText(t, key))
+	for form, password := range testkit.SavedFiles(t, "zwölf\n") {
+		cfg := Config{PasswordFile: password, CA: certs[form], Cert: certs[form], Key: keys[form]}
+		if got, err := cfg.readSecrets(); err != nil || got.password != "zwölf" {
+			t.Errorf("%s: the password is %q (%v)", form, got.password, err)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 
 	"hearsay/internal/core/wire"
+	"hearsay/internal/textfile"
 	"hearsay/peer/cli/internal/textinput"
 	"hearsay/peer/internal/diag/hint"
 	"hearsay/peer/node"
@@ -16,7 +17,7 @@ import (
 // publishLines publishes each line of in. Its end is not the peer's. A line that is too long is named
 // and left out, whole.
 func publishLines(ctx context.Context, n *node.Node, in io.Reader, log *slog.Logger) {
-	r := bufio.NewReaderSize(textinput.DecodeText(in), 64<<10)
+	r := bufio.NewReaderSize(textfile.NewReader(in), 64<<10)
 	for number := 1; ; number++ {
 		line, size, err := textinput.ReadLine(r)
 		if err != nil && !errors.Is(err, io.EOF) { // the line may be cut short

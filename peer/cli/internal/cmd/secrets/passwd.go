@@ -2,6 +2,7 @@ package secrets
 
 import (
 	"bufio"
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -11,6 +12,7 @@ import (
 
 	"golang.org/x/term"
 
+	"hearsay/internal/textfile"
 	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/cli/internal/iostreams"
 	"hearsay/peer/internal/format/access"
@@ -37,17 +39,23 @@ func (c *PasswdCmd) Run(s *iostreams.Streams) error {
 			return err
 		}
 	}
-	old, err := os.ReadFile(c.File)
+	saved, err := os.ReadFile(c.File)
 	if err != nil && (c.Delete || !errors.Is(err, fs.ErrNotExist)) {
 		return err
+	}
+	old, err := textfile.Decode(saved)
+	if err != nil {
+		return fmt.Errorf("%s is left as it is: %w", c.File, err)
 	}
 	text, found := access.RemoveUser(string(old), c.User)
 	if c.Delete && !found {
 		return fmt.Errorf("%s has no user %q", c.File, c.User)
 	}
 	// Refuse to edit a file that does not parse, unless it has a line for this user. That line may
-	// be the broken one, and this command replaces or removes it.
-	if _, err := access.ParsePasswords(string(old)); err != nil && !found {
+	// be the broken one, and this command replaces or removes it. UTF-16 must always parse: a line
+	// that was appended in another encoding would not survive the conversion to UTF-8.
+	converted := !bytes.HasSuffix(saved, old)
+	if _, err := access.ParsePasswords(string(old)); err != nil && (!found || converted) {
 		return fmt.Errorf("%s is left as it is: %w", c.File, err)
 	}
 	if !c.Delete {
@@ -74,14 +82,14 @@ func readPassword(s *iostreams.Streams) (string, error) {
 	if f, ok := s.In.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
 		return askPassword(int(f.Fd()), s.Err)
 	}
-	line, err := bufio.NewReader(io.LimitReader(s.In, maxPassword+1)).ReadString('\n')
+	line, err := bufio.NewReader(io.LimitReader(textfile.NewReader(s.In), maxPassword+1)).ReadString('\n')
 	if len(line) > maxPassword {
 		return "", exit.UsageError{Err: fmt.Errorf("the password has more than %d bytes", maxPassword)}
 	}
 	if err != nil && !errors.Is(err, io.EOF) {
 		return "", fmt.Errorf("read the password: %w", err)
 	}
-	return strings.TrimRight(strings.TrimPrefix(line, "\ufeff"), "\r\n"), nil
+	return strings.TrimRight(line, "\r\n"), nil
 }
 
 func askPassword(terminal int, prompts io.Writer) (string, error) {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"hearsay/internal/textfile"
 	"hearsay/peer/api"
 	"hearsay/peer/cli/internal/cmd/read"
 	"hearsay/peer/cli/internal/cmdflag"
@@ -115,7 +116,7 @@ func confirmDeletion(values []api.Message, s *iostreams.Streams) error {
 		what = "this value"
 	}
 	_, _ = fmt.Fprintf(s.Err, "%sDelete %s on all peers? [y/N] ", question, what) // read the answer even if the prompt cannot be written
-	answer, _, err := textinput.ReadLine(bufio.NewReader(textinput.DecodeText(s.In)))
+	answer, _, err := textinput.ReadLine(bufio.NewReader(textfile.NewReader(s.In)))
 	switch word := strings.ToLower(strings.TrimSpace(string(answer))); {
 	case word == "y" || word == "yes":
 		return nil

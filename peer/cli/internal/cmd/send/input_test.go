@@ -42,6 +42,8 @@ func TestSendTakesInputAsItIsSaved(t *testing.T) {
 		{"UTF-16", "--lines", "\xff\xfe\xfc\x00\r\x00\n\x00\x3d\xd8\x00\xde\r\x00\n\x00", []string{"ü", "😀"}, exit.OK},
 		{"big-endian UTF-16", "-", "\xfe\xff\x00a\x00\r\x00\n", []string{"a"}, exit.OK},
 		{"UTF-16 cut short", "--lines", "\xff\xfea\x00\n\x00b\x00c", []string{"a"}, exit.Failed},
+		{"U+FFFD in intact UTF-16", "--lines", "\xff\xfe\xfd\xff\n\x00", []string{"\uFFFD"}, exit.OK},
+		{"damage in a later line", "--lines", "\xff\xfea\x00\n\x00b\x00\x3d\xd8\n\x00c\x00\n\x00", []string{"a"}, exit.Failed},
 		{"half a surrogate pair", "--lines", "\xff\xfe\x3d\xd8", nil, exit.Failed},
 		{"binary that begins like UTF-16", "-", "\xff\xfe\x01", []string{"\xff\xfe\x01"}, exit.OK},
 		{"CRLF", "-", "one\r\ntwo\r\n", []string{"one\r\ntwo"}, exit.OK},

@@ -78,7 +78,7 @@ func importAll(input io.Reader, im *importer) error {
 // readImport reads until the input ends or done is closed. A chunk may end within a line.
 func readImport(input io.Reader, chunks chan<- chunk, done <-chan struct{}) {
 	defer close(chunks)
-	in := bufio.NewReaderSize(textinput.DecodeText(input), importChunkBytes)
+	in := textinput.NewBulkReader(input, importChunkBytes)
 	for {
 		line, err := in.ReadSlice('\n')
 		if errors.Is(err, bufio.ErrBufferFull) {

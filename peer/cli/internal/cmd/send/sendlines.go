@@ -114,7 +114,7 @@ func readChunks(input io.Reader, limit int, chunks chan<- chunk, done <-chan str
 			return false
 		}
 	}
-	in := bufio.NewReaderSize(textinput.DecodeText(input), 64<<10)
+	in := textinput.NewBulkReader(input, 64<<10)
 	for {
 		next, more := readChunk(in, limit)
 		if !pass(next) || !more {
