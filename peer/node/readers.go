@@ -91,6 +91,19 @@ func (r *Reader) Kind() string {
 	return "reader"
 }
 
+// State returns "connected", "failing", "out of reach" or "stopped".
+func (r *Reader) State() string {
+	switch {
+	case r.Connected && r.Failing:
+		return "failing"
+	case r.Connected:
+		return "connected"
+	case r.OutOfReach:
+		return "out of reach"
+	}
+	return "stopped"
+}
+
 // RemoveReader returns these errors.
 var (
 	ErrNoReader        = errors.New("there is no such named reader")

@@ -228,18 +228,6 @@ func whereOf(r *node.Reader) string {
 	return cmp.Or(names(working), "none") + "; standby: " + names(standby)
 }
 
-func stateOf(r *node.Reader) string {
-	switch {
-	case r.Connected && r.Failing:
-		return "failing"
-	case r.Connected:
-		return "connected"
-	case r.OutOfReach:
-		return "out of reach"
-	}
-	return "stopped"
-}
-
 func lastErrorOf(r *node.Reader) string {
 	if r.LastError == "" {
 		return ""
@@ -257,7 +245,7 @@ func waitingOf(r *node.Reader, count string) string {
 
 func rowOf(r *node.Reader, troubled bool) Reader {
 	row := Reader{
-		Name: r.Name, Kind: kindOf(r), Peer: whereOf(r), State: stateOf(r), Waiting: waitingOf(r, quantity.Number(int(r.Waiting))),
+		Name: r.Name, Kind: kindOf(r), Peer: whereOf(r), State: r.State(), Waiting: waitingOf(r, quantity.Number(int(r.Waiting))),
 		Filters: strings.Join(r.Filters, " "), LastError: lastErrorOf(r), Troubled: troubled,
 	}
 	if r.Waiting > 0 {

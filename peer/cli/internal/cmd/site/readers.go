@@ -89,7 +89,7 @@ func readersTable(list []node.Reader) []byte {
 	rows := [][]string{head}
 	for _, r := range list {
 		filters := readerFilters(&r) + unreadFilters(&r)
-		row := []string{r.Name, r.Kind(), cmp.Or(r.Peer, "-"), readerState(&r), readerWaiting(&r), readerLag(&r), filters, "-", "-", errorText(r.LastError, r.LastErrorMS)}
+		row := []string{r.Name, r.Kind(), cmp.Or(r.Peer, "-"), r.State(), readerWaiting(&r), readerLag(&r), filters, "-", "-", errorText(r.LastError, r.LastErrorMS)}
 		rows = append(rows, row)
 		for _, m := range r.Members {
 			rows = append(rows, memberRow(&m, &r))
@@ -119,18 +119,6 @@ func memberRow(m *node.GroupMember, group *node.Reader) []string {
 		shards = strings.Trim(fmt.Sprint(m.Shards), "[]")
 	}
 	return []string{"  " + cmp.Or(m.Label, m.Peer), "member", m.Peer, state, "-", "-", "-", shards, cmp.Or(m.Job, "-"), errorText(m.LastError, m.LastErrorMS)}
-}
-
-func readerState(r *node.Reader) string {
-	switch {
-	case r.Connected && r.Failing:
-		return "failing"
-	case r.Connected:
-		return "connected"
-	case r.OutOfReach:
-		return "out of reach"
-	}
-	return "stopped"
 }
 
 func readerWaiting(r *node.Reader) string {

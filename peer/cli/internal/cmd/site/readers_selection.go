@@ -89,7 +89,7 @@ func selectionTable(list []node.Reader) []byte {
 		if !r.Connected {
 			idle = uptimeText(time.Duration(r.IdleMS) * time.Millisecond)
 		}
-		rows = append(rows, []string{r.Name, r.Kind(), cmp.Or(r.Peer, "-"), readerState(&r), idle, readerWaiting(&r), readerFilters(&r)})
+		rows = append(rows, []string{r.Name, r.Kind(), cmp.Or(r.Peer, "-"), r.State(), idle, readerWaiting(&r), readerFilters(&r)})
 	}
 	return alignColumns(rows)
 }
