@@ -18,6 +18,19 @@ import (
 // anyText stands for a line of which only the length matters. It is never written.
 var anyText [MaxBatchBytes]byte
 
+// openLines begins a request whose body has many messages. It replaces r.Body with the decoded body,
+// and returns the body as it was sent. If ok is false, it has written an error response. The
+// argument insteadOfKey is the advice for a client that has sent an Idempotency-Key.
+func openLines(w http.ResponseWriter, r *http.Request, insteadOfKey string) (sent io.ReadCloser, warning string, ok bool) {
+	if r.Header.Get("Idempotency-Key") != "" {
+		fail(w, http.StatusBadRequest, "an Idempotency-Key is for one message; "+insteadOfKey)
+		return nil, "", false
+	}
+	sent = r.Body
+	warning, ok = decodeBody(w, r)
+	return sent, warning, ok
+}
+
 // publishLines serves POST /publish/lines.
 func (s *Server) publishLines(w http.ResponseWriter, r *http.Request) {
 	query, queryErr := strictQuery(r)
@@ -27,13 +40,8 @@ func (s *Server) publishLines(w http.ResponseWriter, r *http.Request) {
 		fail(w, http.StatusBadRequest, err.Error())
 		return
 	}
-	if r.Header.Get("Idempotency-Key") != "" {
-		fail(w, http.StatusBadRequest, "an Idempotency-Key is for one message; use POST /publish")
-		return
-	}
 	publishedBefore := s.sender.Published()
-	sent := r.Body
-	undecoded, ok := decodeBody(w, r)
+	sent, undecoded, ok := openLines(w, r, "use POST /publish")
 	if !ok {
 		return
 	}

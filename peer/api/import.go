@@ -65,13 +65,8 @@ func (s *Server) importLines(w http.ResponseWriter, r *http.Request) {
 		fail(w, http.StatusBadRequest, err.Error())
 		return
 	}
-	if r.Header.Get("Idempotency-Key") != "" {
-		fail(w, http.StatusBadRequest, "an Idempotency-Key is for one message; use POST /publish, or give each line an idempotency_key")
-		return
-	}
 	publishedBefore := s.sender.Published()
-	sent := r.Body
-	undecoded, ok := decodeBody(w, r)
+	sent, undecoded, ok := openLines(w, r, "use POST /publish, or give each line an idempotency_key")
 	if !ok {
 		return
 	}
