@@ -7,13 +7,13 @@ DIST ?= dist
 PLATFORMS ?= linux/amd64 linux/arm64 linux/arm darwin/amd64 darwin/arm64 windows/amd64
 
 # What --version says. A build from an archive of the source can be told its commit.
-RELEASE ?= $(shell sed -n 's/^var release = "\(.*\)"$$/\1/p' peer/cli/version.go)
+RELEASE ?= $(shell sed -n 's/^var Number = "\(.*\)"$$/\1/p' peer/internal/release/release.go)
 COMMIT ?= $(shell sh .ci/commit)
 
 # grpcnotrace leaves out gRPC's debugging pages, which neither program serves, and the HTML templates behind them.
 GO_TAGS ?= grpcnotrace
 
-stamp = -X hearsay/peer/cli.release=$(RELEASE) -X hearsay/peer/cli.commit=$(COMMIT)
+stamp = -X hearsay/peer/internal/release.Number=$(RELEASE) -X hearsay/peer/cli.commit=$(COMMIT)
 go_build = CGO_ENABLED=0 go build -tags '$(GO_TAGS)' -trimpath -buildvcs=false -ldflags '-s -w $(stamp)'
 exe = $(shell go env GOEXE)
 package = RELEASE='$(RELEASE)' COMMIT='$(COMMIT)' .ci/package '$(DIST)'

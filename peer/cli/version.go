@@ -6,11 +6,8 @@ import (
 	"runtime/debug"
 
 	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/release"
 )
-
-// release is the version number of this source tree. The Makefile parses this line, so keep its
-// form.
-var release = "0.12.0"
 
 // commit is the Git commit of this build. The Makefile and the Dockerfiles set it with a linker
 // flag. If it is empty, builtFrom uses the VCS information that Go embeds.
@@ -23,14 +20,14 @@ const commitDigits = 12
 // v0.11.0+0123456789ab. It is recorded in telemetry and in the results of lab runs.
 func Version() string {
 	if c := builtFrom(); c != "" {
-		return "v" + release + "+" + c
+		return "v" + release.Number + "+" + c
 	}
-	return "v" + release
+	return "v" + release.Number
 }
 
 // VersionLine is what --version prints: the release, the commit and the version of the wire protocol.
 func VersionLine() string {
-	return fmt.Sprintf("hearsay v%s (commit %s, protocol %d)", release, cmp.Or(builtFrom(), "unknown"), wire.Version)
+	return fmt.Sprintf("hearsay v%s (commit %s, protocol %d)", release.Number, cmp.Or(builtFrom(), "unknown"), wire.Version)
 }
 
 // builtFrom returns the commit, or "" if the build recorded none, as with `go run`.

@@ -1,6 +1,7 @@
-// Package release provides the version number of this release, for nodes that are embedded in programs other than the peer
-// command.
+// Package release provides the version number of this release, for the programs and for nodes that are embedded in other
+// programs.
 package release
 
-// Number must equal the version in peer/cli/version.go. A test in that package checks this.
-const Number = "0.12.0"
+// Number is the version number of this source tree. The Makefile parses this line, so keep its
+// form. It is a variable because the Makefile sets it with a linker flag.
+var Number = "0.12.0"
