@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/log/journal"
-	"hearsay/peer/internal/shell/wakeup"
+	"hearsay/peer/internal/shell/gateway"
 	"hearsay/peer/internal/web"
 	"hearsay/peer/node"
 )
@@ -164,7 +164,7 @@ func (s *Server) stream(response http.ResponseWriter, r *http.Request, want stre
 	keepAliveAfter := cmp.Or(s.options.keepAlive, keepAliveEvery)
 	if want.progress || out.bare {
 		out.progress = &progress{sub: sub, events: events, form: form, told: first, opening: want.Current && want.notices}
-		wakeup.OnChange(sub, out.noteProgress)
+		gateway.OnChange(sub, out.noteProgress)
 		out.noteProgress() // The subscription may have changed already.
 	}
 	positionDue := time.Now().Add(want.positions)

@@ -3,15 +3,15 @@ package node
 import (
 	"time"
 
-	"hearsay/peer/internal/shell/wakeup"
+	"hearsay/peer/internal/shell/gateway"
 	"hearsay/peer/node/internal/diagnosis"
 )
 
 func init() {
-	wakeup.OnChange = func(s wakeup.Subscription, notify func()) { s.(*Subscription).onChange.Store(&notify) }
+	gateway.OnChange = func(s gateway.Subscription, notify func()) { s.(*Subscription).onChange.Store(&notify) }
 }
 
-// noteChange calls the function that was given to wakeup.OnChange, if there is one.
+// noteChange calls the function that was given to gateway.OnChange, if there is one.
 func (s *Subscription) noteChange() {
 	if notify := s.onChange.Load(); notify != nil {
 		(*notify)()
