@@ -5,7 +5,7 @@ import (
 	"net/url"
 	"time"
 
-	"hearsay/peer/internal/format/ttl"
+	"hearsay/peer/internal/format/sendoption"
 	"hearsay/peer/node"
 )
 
@@ -17,7 +17,7 @@ const driftShare = 10_000
 func ToMessageAt(n *node.Node, m *node.Message) Message {
 	out := ToMessage(m)
 	if m.TTL > 0 {
-		out.TTLMS = ttl.Millis(n.TimeLeft(m))
+		out.TTLMS = sendoption.TTLMillis(n.TimeLeft(m))
 	}
 	return out
 }
@@ -61,6 +61,6 @@ func (c *streamClock) written(now time.Time, after time.Duration) time.Time {
 func (c *streamClock) date(line *Line, now time.Time) {
 	written := c.written(now, time.Duration(line.StreamMS)*time.Millisecond)
 	line.Expires = written.Add(time.Duration(line.TTLMS) * time.Millisecond)
-	line.TTLMS = ttl.Millis(line.Expires.Sub(now))
+	line.TTLMS = sendoption.TTLMillis(line.Expires.Sub(now))
 	line.StreamMS = 0
 }

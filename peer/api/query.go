@@ -12,8 +12,7 @@ import (
 
 	"hearsay/internal/lazy"
 	"hearsay/internal/units"
-	"hearsay/peer/internal/format/copies"
-	"hearsay/peer/internal/format/ttl"
+	"hearsay/peer/internal/format/sendoption"
 	"hearsay/peer/node"
 )
 
@@ -127,7 +126,7 @@ func postOf(query url.Values) (post node.Post, err error) {
 // kindOf parses the parameters transient, ttl and copies.
 func kindOf(query url.Values) (kind ImportOptions, err error) {
 	if query.Has("copies") {
-		if kind.Copies, err = copies.Parse(strings.Join(query["copies"], ",")); err != nil {
+		if kind.Copies, err = sendoption.ParseCopies(strings.Join(query["copies"], ",")); err != nil {
 			return kind, fmt.Errorf("copies: %w", err)
 		}
 	}
@@ -137,7 +136,7 @@ func kindOf(query url.Values) (kind ImportOptions, err error) {
 	if kind.TTL, err = units.ParseDuration(query.Get("ttl")); err != nil {
 		return kind, fmt.Errorf("ttl: %w", err)
 	}
-	return kind, ttl.Check(kind.TTL)
+	return kind, sendoption.CheckTTL(kind.TTL)
 }
 
 // ParseHeader reads KEY=VALUE.
@@ -165,7 +164,7 @@ func queryOf(post *node.Post) url.Values {
 		query.Set("transient", "true")
 	}
 	if post.Copies != 0 {
-		query.Set("copies", copies.Format(post.Copies))
+		query.Set("copies", sendoption.FormatCopies(post.Copies))
 	}
 	if post.TTL != 0 {
 		query.Set("ttl", post.TTL.String())

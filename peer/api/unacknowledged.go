@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"net/http"
 
-	"hearsay/peer/internal/format/copies"
+	"hearsay/peer/internal/format/sendoption"
 	"hearsay/peer/node"
 )
 
@@ -25,7 +25,7 @@ func (u unacknowledged) fail(w http.ResponseWriter, err error, advice string) {
 		answer(w, http.StatusInternalServerError, u)
 		return
 	}
-	u.Error = err.Error() + copies.BeforeAdvice + advice
+	u.Error = err.Error() + sendoption.BeforeAdvice + advice
 	u.Copies = &short.Have
 	answer(w, http.StatusGatewayTimeout, u)
 }

@@ -6,14 +6,14 @@ import (
 	"strings"
 
 	"hearsay/internal/units"
-	"hearsay/peer/internal/format/copies"
+	"hearsay/peer/internal/format/sendoption"
 )
 
 // Copies is the value of --copies in the form of node.Post.Copies. It is zero if the flag is not given.
 type Copies int
 
 func (c *Copies) UnmarshalText(text []byte) error {
-	count, err := copies.Parse(string(text))
+	count, err := sendoption.ParseCopies(string(text))
 	*c = Copies(count)
 	return err
 }

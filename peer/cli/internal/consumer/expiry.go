@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"hearsay/peer/api"
-	"hearsay/peer/internal/format/ttl"
+	"hearsay/peer/internal/format/sendoption"
 )
 
 // errExpired says that a command was not started, since its message had expired.
@@ -24,7 +24,7 @@ func (e *expiry) passed(m *api.Message) bool {
 		return false
 	}
 	left := time.Until(e.at)
-	m.TTLMS = ttl.Millis(left)
+	m.TTLMS = sendoption.TTLMillis(left)
 	return left <= 0
 }
 

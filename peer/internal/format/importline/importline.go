@@ -18,7 +18,7 @@ import (
 	"hearsay/internal/core/mqtt/sessions"
 	"hearsay/internal/core/wire"
 	"hearsay/peer/internal/format/parts"
-	"hearsay/peer/internal/format/ttl"
+	"hearsay/peer/internal/format/sendoption"
 	"hearsay/peer/node"
 )
 
@@ -151,7 +151,7 @@ func readTTL(s *scanner) time.Duration {
 	}
 	const most = float64(math.MaxInt64 / time.Millisecond) // more would overflow
 	d := time.Duration(min(max(ms, -most), most)) * time.Millisecond
-	if err := ttl.Check(d); err != nil {
+	if err := sendoption.CheckTTL(d); err != nil {
 		s.fail(fmt.Errorf("ttl_ms: %w", err))
 	}
 	return d

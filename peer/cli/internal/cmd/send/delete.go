@@ -19,7 +19,7 @@ import (
 	"hearsay/peer/cli/internal/target"
 	"hearsay/peer/cli/internal/textinput"
 	"hearsay/peer/cli/internal/traces"
-	"hearsay/peer/internal/format/copies"
+	"hearsay/peer/internal/format/sendoption"
 )
 
 const (
@@ -89,7 +89,7 @@ func (c *DeleteCmd) Run(s *iostreams.Streams) error {
 // deletionStopped explains a failure after which only some of the total deletions are acknowledged.
 func deletionStopped(err error, acknowledged, total int) error {
 	// The peer's advice is on repeating an import. A repeated delete finds only the values that remain.
-	cause, _, tooFewCopies := strings.Cut(err.Error(), copies.BeforeAdvice)
+	cause, _, tooFewCopies := strings.Cut(err.Error(), sendoption.BeforeAdvice)
 	switch {
 	case tooFewCopies && total == 1:
 		return fmt.Errorf("%s; the value stays deleted", cause)

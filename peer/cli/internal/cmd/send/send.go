@@ -26,7 +26,7 @@ import (
 	"hearsay/peer/cli/internal/textinput"
 	"hearsay/peer/cli/internal/traces"
 	"hearsay/peer/internal/diag/hint"
-	"hearsay/peer/internal/format/ttl"
+	"hearsay/peer/internal/format/sendoption"
 	"hearsay/peer/node"
 )
 
@@ -160,7 +160,7 @@ func (c *Cmd) checkKind() error {
 	case len(c.Topic) == 0 && !c.Import:
 		return errors.New("--ttl needs a topic: add --topic")
 	}
-	if err := ttl.Check(*c.TTL); err != nil {
+	if err := sendoption.CheckTTL(*c.TTL); err != nil {
 		return fmt.Errorf("--ttl: %w", err)
 	}
 	return nil

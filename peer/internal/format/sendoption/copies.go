@@ -1,6 +1,6 @@
-// Package copies parses and formats the number of copies that a sender waits for, in the notation of the commands and the HTTP
-// API.
-package copies
+// Package sendoption parses and formats two options of a message, in the notation of the commands and the HTTP API: the number
+// of copies that its sender waits for, and its time to live.
+package sendoption
 
 import (
 	"fmt"
@@ -9,10 +9,10 @@ import (
 	"hearsay/internal/core/send/outbox"
 )
 
-// Parse converts a number of copies, as the user writes it, to the value for node.Post.Copies. In
+// ParseCopies converts a number of copies, as the user writes it, to the value for node.Post.Copies. In
 // that field 0 selects the default, so the user's "0" (do not wait for the disk) becomes
 // outbox.Unsynced.
-func Parse(text string) (int, error) {
+func ParseCopies(text string) (int, error) {
 	switch count, err := strconv.Atoi(text); {
 	case err != nil || count < 0 || count > outbox.MaxCopies:
 		return 0, fmt.Errorf("%.20q is not 0 (the peer has the message), 1 (its disk has it), 2 or 3 (that many peers have it)", text)
@@ -23,8 +23,8 @@ func Parse(text string) (int, error) {
 	}
 }
 
-// Format is the reverse of Parse.
-func Format(count int) string {
+// FormatCopies is the reverse of ParseCopies.
+func FormatCopies(count int) string {
 	if count == outbox.Unsynced {
 		return "0"
 	}
