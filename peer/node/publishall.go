@@ -2,17 +2,10 @@ package node
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"hearsay/internal/core/wire"
 )
-
-// ErrSlow once ended a subscription whose reader fell behind.
-//
-// Deprecated: Nothing returns it. A subscription is a cursor in the log, so a slow reader stays subscribed, and
-// [Subscription.Missed] counts the messages that left the log before it read them.
-var ErrSlow = errors.New("the reader is too slow: its queue of undelivered messages is full")
 
 // PublishAll publishes several texts in order, each as [Node.Publish] does. Messages from other goroutines may be interleaved
 // with them. If any text is too long, nothing is published. After any other error, PublishAll returns the receipts of the texts

@@ -8,7 +8,6 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"hearsay/internal/core/log/journal"
 	files "hearsay/internal/core/segment"
 	"hearsay/internal/core/wire"
 )
@@ -59,9 +58,9 @@ func (d *disk) find(name string) *file {
 	return nil
 }
 
-func (d *disk) List() (list []journal.File, _ error) {
+func (d *disk) List() (list []files.File, _ error) {
 	for _, f := range d.files {
-		list = append(list, journal.File{Name: f.name, Size: int64(len(f.bytes))})
+		list = append(list, files.File{Name: f.name, Size: int64(len(f.bytes))})
 	}
 	return list, nil
 }
@@ -157,7 +156,7 @@ func (d *disk) messages() map[wire.Origin][]uint64 {
 	if d.listed == nil {
 		d.listed = map[wire.Origin][]uint64{}
 		// The error can be ignored, because the peer has already opened this folder.
-		_, _ = files.ReadFolder(d, func(_ string, r *journal.Record) {
+		_, _ = files.ReadFolder(d, func(_ string, r *files.Record) {
 			d.listed[r.Origin] = append(d.listed[r.Origin], r.Seq)
 		})
 	}

@@ -28,10 +28,10 @@ const (
 )
 
 // openSaver opens the host's data folder. A peer of an earlier release loads the whole folder into memory.
-func (st *hostStorage) openSaver(saved *journal.Saved, take func(*journal.Record)) (saver *journal.Saver, err error) {
+func (st *hostStorage) openSaver(saved *journal.Saved, take func(*files.Record)) (saver *files.Saver, err error) {
 	h := st.host
 	if h.options.Older {
-		return journal.OpenSaver(h.disk, journal.SaverConfig{Retain: h.retain(), RetainBytes: h.memory()}, h.local(), h.disk.rng, take)
+		return files.OpenSaver(h.disk, files.SaverConfig{Retain: h.retain(), RetainBytes: h.memory()}, h.local(), h.disk.rng, take)
 	}
 	if h.disk.indexes == nil {
 		h.disk.indexes = &disk{rng: rand.New(rand.NewPCG(h.w.cfg.Seed, 0x696e6478<<32|uint64(h.Number)))}

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"hearsay/internal/core/kv/valuefile"
 	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/mesh"
 	"hearsay/internal/core/planted"
@@ -26,7 +27,7 @@ type hostStorage struct {
 
 // saving is the state of one run of a peer that has a disk.
 type saving struct {
-	saver    *journal.Saver
+	saver    *files.Saver
 	pager    *files.Pager
 	reading  []*journal.Fetch
 	catalog  *files.Catalog // The catalog that the core last received.
@@ -37,7 +38,7 @@ type saving struct {
 	stepAt   int64  // The time of the earliest scheduled step, or 0 if there is none.
 	syncing  bool   // The scheduled step is a sync for waiting callers.
 
-	values    *mesh.ValueFiles // It is nil at a peer of an earlier release.
+	values    *valuefile.Files // It is nil at a peer of an earlier release.
 	valuesFed bool             // The value files have a batch for their next step.
 	valuesAt  int64            // The time of the value files' next step, or 0 if there is none.
 }
@@ -86,7 +87,7 @@ func (h *Host) reuseEpoch(c *mesh.Config) {
 func (st *hostStorage) restore(keys *outbox.Keys) {
 	h := st.host
 	var saved journal.Saved
-	take := func(r *journal.Record) {
+	take := func(r *files.Record) {
 		saved.Add(r)
 		if r.Key != "" {
 			keys.Restore(r)

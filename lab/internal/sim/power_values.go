@@ -5,14 +5,15 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"hearsay/internal/core/kv/valuefile"
 	"hearsay/internal/core/log/journal"
-	"hearsay/internal/core/mesh"
+	files "hearsay/internal/core/segment"
 )
 
 // A host with a disk has a second folder for its values. Disk faults and a full disk affect both folders.
 
 // restoreValues reads the value files. A peer of an earlier release has no such files.
-func (st *hostStorage) restoreValues(log *journal.Saver, saved *journal.Saved) *mesh.ValueFiles {
+func (st *hostStorage) restoreValues(log *files.Saver, saved *journal.Saved) *valuefile.Files {
 	h := st.host
 	if h.options.Older {
 		return nil
@@ -20,11 +21,43 @@ func (st *hostStorage) restoreValues(log *journal.Saver, saved *journal.Saved) *
 	if h.disk.values == nil {
 		h.disk.values = &disk{rng: rand.New(rand.NewPCG(h.w.cfg.Seed, 0x76616c73<<32|uint64(h.Number))), ordered: h.disk.ordered}
 	}
-	files, err := mesh.OpenValueFiles(h.disk.values, log, h.local(), h.disk.values.rng, saved)
+	values, err := valuefile.Open(h.disk.values, log, h.local(), h.disk.values.rng, saved.AddValue)
 	if err != nil {
 		panic(fmt.Sprintf("%s cannot open its files of values: %v", h.Name, err))
 	}
-	return files
+	journal.RecoverValues(saved, values)
+	return values
+}
+
+// feedValues passes the values that are due for saving to the files, or all unsaved values if the
+// peer stops. It reports whether stepValues has work to do.
+func (st *hostStorage) feedValues(stops bool) bool {
+	h := st.host
+	values := st.saving.values
+	if !values.Takes() {
+		return false
+	}
+	demand := values.Demand()
+	demand.All = stops
+	batch := h.mesh.Log().ValueFeeder().Next(h.local(), demand, h.mesh.ValueState() == journal.ValuesComplete)
+	if batch != nil {
+		values.Add(batch)
+	}
+	return batch != nil
+}
+
+// valuesDeadline returns when feedValues and stepValues are due. The zero time means never.
+func (st *hostStorage) valuesDeadline() time.Time {
+	values := st.saving.values
+	step := values.Deadline()
+	if !values.Takes() {
+		return step
+	}
+	feed := st.host.mesh.Log().ValueFeeder().Deadline()
+	if step.IsZero() || !feed.IsZero() && feed.Before(step) {
+		return feed
+	}
+	return step
 }
 
 // saveValues passes the values that are due to the value files, and schedules the next step of those files.
@@ -35,8 +68,8 @@ func (st *hostStorage) saveValues() {
 		return
 	}
 	at := h.w.now + 1
-	s.valuesFed = s.valuesFed || s.values.Feed(h.mesh, h.local(), false)
-	switch deadline := s.values.Deadline(h.mesh); {
+	s.valuesFed = s.valuesFed || st.feedValues(false)
+	switch deadline := st.valuesDeadline(); {
 	case s.valuesFed:
 		at += h.disk.values.rng.Int64N(int64(syncLatency))
 	case deadline.IsZero():
@@ -73,7 +106,7 @@ func (st *hostStorage) stepValues() (ok bool) {
 // saveAllValues saves the values of a peer that shuts down gracefully.
 func (st *hostStorage) saveAllValues() {
 	for more := st.saving.values != nil; more; {
-		more = st.stepValues() && st.saving.values.Feed(st.host.mesh, st.host.local(), true)
+		more = st.stepValues() && st.feedValues(true)
 	}
 }
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// A step of journal.Saver, which writes the log to disk, takes no virtual time. An endless loop in one step would
+// A step of segment.Saver, which writes the log to disk, takes no virtual time. An endless loop in one step would
 // therefore hang the simulator itself. The simulated disk counts the writes, and aborts such a step.
 
 // maxAppends is more than the number of writes in any valid step, even one that copies every segment of a folder.

@@ -153,7 +153,7 @@ func (t *Trace) Write(w io.Writer) error {
 			}
 		}
 	}
-	lab := &tracepb.ScopeSpans{Scope: &commonpb.InstrumentationScope{Name: "hearsay/lab/sim"}}
+	lab := &tracepb.ScopeSpans{Scope: &commonpb.InstrumentationScope{Name: "hearsay/lab/internal/sim"}}
 	for _, f := range t.faults {
 		if f.EndTimeUnixNano == 0 { // it goes on
 			f.EndTimeUnixNano = max(end, f.StartTimeUnixNano+1)

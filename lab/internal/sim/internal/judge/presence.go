@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"hearsay/internal/core/member/presence"
-	"hearsay/internal/core/mesh"
 	"hearsay/internal/core/wire"
 )
 
@@ -78,7 +77,7 @@ func (h *Host) NotePresenceMessage(text []byte) {
 
 // NotePresenceChange checks one presence change. The token must match its announcement, arrivals and departures must
 // alternate, and a reported release must have happened.
-func (h *Host) NotePresenceChange(c *mesh.TokenChange) {
+func (h *Host) NotePresenceChange(c *presence.Change) {
 	id := tokenID{c.Origin, c.Serial}
 	t := h.w.tokens[id]
 	listed := h.attendance.listed
