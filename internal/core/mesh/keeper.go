@@ -8,7 +8,6 @@ import (
 
 	"hearsay/internal/core/kv/rounds"
 	"hearsay/internal/core/log/journal"
-	"hearsay/internal/core/planted"
 	"hearsay/internal/core/wire"
 )
 
@@ -254,7 +253,7 @@ func (m *Mesh) compareValues(now time.Time, l *noteLink, digest uint64) {
 func (m *Mesh) reviewValues(now time.Time) {
 	k := &m.keeper
 	oldest, some := m.Log().OldestCarried()
-	if !some || len(m.noteLinks) == 0 && !m.cfg.Saves || planted.On(planted.NeverCopy) {
+	if !some || len(m.noteLinks) == 0 && !m.cfg.Saves {
 		k.differing = false
 		k.reviewAt = time.Time{}
 		return

@@ -87,9 +87,7 @@ func (b *batch) draw(most bool) *order {
 	if o.post.Copies == 0 {
 		o.post.Copies = outbox.Unsynced
 	}
-	// If the mesh has a peer of an older release, values are republished for ever, so the mesh would never be idle.
-	anyOlder := slices.ContainsFunc(h.w.hosts, func(x *Host) bool { return x.options.Older })
-	if b.rng.IntN(4) == 0 && !anyOlder {
+	if b.rng.IntN(4) == 0 {
 		o.post.Topic = fmt.Sprint("stock/", b.rng.IntN(batchTopics))
 		o.post.Keep = true
 	}

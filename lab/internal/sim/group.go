@@ -91,7 +91,7 @@ func (h *Host) needsRoomForGroup() bool {
 
 // join adds a member to a consumer group. The caller must call h.perform afterward.
 func (h *Host) join(options group.Options, changed func()) (*group.Member, error) {
-	if !h.running() || h.stopping || h.options.Older {
+	if !h.running() || h.stopping {
 		return nil, fmt.Errorf("%s does not run, or has no consumer groups", h.Name)
 	}
 	if h.attendance == nil {

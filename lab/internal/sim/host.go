@@ -87,7 +87,6 @@ type Options struct {
 	Firewalled   bool // nobody can dial it: a siphoner
 	Join         []int
 	Data         bool // it has a disk, and saves messages
-	Older        bool // it is of release 0.3.0, as far as the wire and the disk show
 
 	// Retain and RetainBytes are its own limits; 0 is the World's.
 	Retain      time.Duration
@@ -217,7 +216,7 @@ func (h *Host) Start() {
 		ID: h.id, Epoch: uint64(h.run), Name: h.Name, Port: h.Addr().Port(),
 		Join:   w.cfg.Join || h.options.Join != nil,
 		Retain: h.retain(), RetainBytes: h.memory(), History: h.options.History, Flood: w.cfg.Flood,
-		SendOnly: h.sendOnly(), Older: h.options.Older,
+		SendOnly: h.sendOnly(),
 	}
 	c.LaneBytes = h.laneBytes()
 	if h.outgrowsMemory() {

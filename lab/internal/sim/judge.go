@@ -38,7 +38,7 @@ func (w *World) Burden() budget.Counts {
 func (h *Host) introduce() {
 	w := h.w
 	o := judge.Options{
-		History: h.options.History, Firewalled: h.options.Firewalled, Older: h.options.Older,
+		History: h.options.History, Firewalled: h.options.Firewalled,
 		Join: h.options.Join, Domain: h.Number % w.cfg.Domains,
 		Retain: h.retain(), RetainBytes: h.retainBytes(), OutgrowsMemory: h.outgrowsMemory(),
 	}

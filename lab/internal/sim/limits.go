@@ -19,9 +19,9 @@ func (h *Host) retainBytes() quantity.Bytes {
 	return cmp.Or(h.options.RetainBytes, h.w.cfg.RetainBytes)
 }
 
-// memory returns how many bytes of its log the peer holds in memory. A peer of an earlier release holds the whole log.
+// memory returns how many bytes of its log the peer holds in memory.
 func (h *Host) memory() int {
-	if h.disk == nil || h.options.Older || h.w.cfg.Memory == 0 {
+	if h.disk == nil || h.w.cfg.Memory == 0 {
 		return int(h.retainBytes())
 	}
 	return int(min(h.w.cfg.Memory, h.retainBytes()))

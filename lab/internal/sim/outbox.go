@@ -114,14 +114,6 @@ func (o *outgoing) expect(p outbox.Post) {
 	o.queued[p.Lane()] = append(o.queued[p.Lane()], accepted{p, o.host.w.Now()})
 }
 
-// tendOutbox queues the copies of values that are due, and then publishes all queued messages.
-func (pub *hostPublisher) tendOutbox() (published bool) {
-	if pub.host.mesh.CopiesDue() {
-		pub.out.box.AcceptCopies()
-	}
-	return pub.publishIfQueued()
-}
-
 func (pub *hostPublisher) publishIfQueued() (published bool) {
 	return len(pub.out.queued[outbox.Events])+len(pub.out.queued[outbox.Transient]) > 0 && pub.publishQueued()
 }
@@ -151,26 +143,12 @@ func (pub *hostPublisher) publishQueued() bool {
 	return o.published
 }
 
-func (o *outgoing) AppendCopy(b []byte) ([]byte, bool) {
-	longer, added := o.Mesh.AppendCopy(b)
-	if added {
-		_, sealed, _ := bytes.Cut(longer[len(b):], []byte("~"))
-		_, text, _ := bytes.Cut(sealed, []byte(" "))
-		o.expect(outbox.Post{Text: text, Hidden: true})
-	}
-	return longer, added
-}
-
 func (o *outgoing) Publish(now time.Time, body []byte, parent wire.Context) error {
 	return o.note(outbox.Events, o.Next(), body, o.Mesh.Publish(now, body, parent))
 }
 
 func (o *outgoing) PublishHeadedSince(now, since time.Time, body []byte, parent wire.Context) error {
 	return o.note(outbox.Events, o.Next(), body, o.Mesh.PublishHeadedSince(now, since, body, parent))
-}
-
-func (o *outgoing) PublishCopy(now time.Time, body []byte) error {
-	return o.note(outbox.Events, o.Next(), body, o.Mesh.PublishCopy(now, body))
 }
 
 func (o *outgoing) PublishTransient(now, since time.Time, body []byte, headed bool, parent wire.Context) error {

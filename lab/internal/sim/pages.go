@@ -27,12 +27,9 @@ const (
 	verifyLatency = 200 * time.Millisecond
 )
 
-// openSaver opens the host's data folder. A peer of an earlier release loads the whole folder into memory.
+// openSaver opens the host's data folder.
 func (st *hostStorage) openSaver(saved *journal.Saved, take func(*files.Record)) (saver *files.Saver, err error) {
 	h := st.host
-	if h.options.Older {
-		return files.OpenSaver(h.disk, files.SaverConfig{Retain: h.retain(), RetainBytes: h.memory()}, h.local(), h.disk.rng, take)
-	}
 	if h.disk.indexes == nil {
 		h.disk.indexes = &disk{rng: rand.New(rand.NewPCG(h.w.cfg.Seed, 0x696e6478<<32|uint64(h.Number)))}
 	}

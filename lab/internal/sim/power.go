@@ -38,9 +38,9 @@ type saving struct {
 	stepAt   int64  // The time of the earliest scheduled step, or 0 if there is none.
 	syncing  bool   // The scheduled step is a sync for waiting callers.
 
-	values    *valuefile.Files // It is nil at a peer of an earlier release.
-	valuesFed bool             // The value files have a batch for their next step.
-	valuesAt  int64            // The time of the value files' next step, or 0 if there is none.
+	values    *valuefile.Files
+	valuesFed bool  // The value files have a batch for their next step.
+	valuesAt  int64 // The time of the value files' next step, or 0 if there is none.
 }
 
 // Borrow and Return implement outbox.Disk. Return need not schedule a disk write, because Host.perform always calls
@@ -97,9 +97,7 @@ func (st *hostStorage) restore(keys *outbox.Keys) {
 	if err != nil {
 		panic(fmt.Sprintf("%s cannot open its folder: %v", h.Name, err))
 	}
-	if !h.options.Older {
-		files.SyncEvery(saver, h.w.cfg.SyncEvery)
-	}
+	files.SyncEvery(saver, h.w.cfg.SyncEvery)
 	contents := saver.Found()
 	if _, missing := contents.Damage(); missing > 0 && !h.disk.erased {
 		panic(fmt.Sprintf("%s misses %d segments, and none was erased", h.Name, missing))

@@ -12,12 +12,9 @@ import (
 
 // A host with a disk has a second folder for its values. Disk faults and a full disk affect both folders.
 
-// restoreValues reads the value files. A peer of an earlier release has no such files.
+// restoreValues reads the value files.
 func (st *hostStorage) restoreValues(log *files.Saver, saved *journal.Saved) *valuefile.Files {
 	h := st.host
-	if h.options.Older {
-		return nil
-	}
 	if h.disk.values == nil {
 		h.disk.values = &disk{rng: rand.New(rand.NewPCG(h.w.cfg.Seed, 0x76616c73<<32|uint64(h.Number))), ordered: h.disk.ordered}
 	}
@@ -64,7 +61,7 @@ func (st *hostStorage) valuesDeadline() time.Time {
 func (st *hostStorage) saveValues() {
 	h := st.host
 	s := st.saving
-	if s.values == nil || s.valuesFed && s.valuesAt != 0 || h.disk.stalled {
+	if s.valuesFed && s.valuesAt != 0 || h.disk.stalled {
 		return
 	}
 	at := h.w.now + 1
@@ -105,19 +102,18 @@ func (st *hostStorage) stepValues() (ok bool) {
 
 // saveAllValues saves the values of a peer that shuts down gracefully.
 func (st *hostStorage) saveAllValues() {
-	for more := st.saving.values != nil; more; {
+	for more := true; more; {
 		more = st.stepValues() && st.feedValues(true)
 	}
 }
 
-// ValueWork counts the work that values have caused so far: anti-entropy rounds, and copies of values in the log.
+// ValueWork counts the anti-entropy rounds that values have caused so far.
 func (w *World) ValueWork() (work uint64) {
 	for _, h := range w.hosts {
 		if !h.judge.HoldsValues() {
 			continue
 		}
-		stats := h.mesh.ValueStats()
-		work += stats.Rounds + stats.Copied
+		work += h.mesh.ValueStats().Rounds
 	}
 	return work
 }

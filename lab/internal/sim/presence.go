@@ -27,13 +27,13 @@ type attendance struct {
 	wakeAt  int64 // The time of the earliest presence timer, or 0 if there is none.
 }
 
-// JudgePresence enables presence at every upgraded peer that starts from now on. At peers with an odd number, a program
+// JudgePresence enables presence at every peer that starts from now on. At peers with an odd number, a program
 // watches presence.
 func (w *World) JudgePresence() { w.hasPresence = true }
 
 func (h *Host) startPresence() {
 	h.attendance = nil
-	if !h.w.hasPresence && !h.w.hasGroup || h.options.Older || h.sender != nil {
+	if !h.w.hasPresence && !h.w.hasGroup || h.sender != nil {
 		return
 	}
 	h.attend()

@@ -13,13 +13,13 @@ func TestPresenceSettlesAmong75Holders(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it takes several seconds")
 	}
-	const holders, older = 75, 5
+	const holders = 75
 	w := New(Config{Seed: 1})
 	w.JudgePresence()
 	var hosts []*Host
 	var thirds [3][]int
-	for i := range holders + older {
-		h := w.Add(Options{Older: i >= holders})
+	for i := range holders {
+		h := w.Add(Options{})
 		h.Start()
 		w.Run(50 * time.Millisecond)
 		hosts = append(hosts, h)
@@ -43,7 +43,7 @@ func TestPresenceSettlesAmong75Holders(t *testing.T) {
 		do     func()
 		listed int // by peer 1
 	}{
-		{"the start", each(hosts[:holders], announce), 75},
+		{"the start", each(hosts, announce), 75},
 		{"a partition", func() { w.Partition(thirds[:]...) }, 25},
 		{"its healing", w.Heal, 75},
 		{"crashes", each(hosts[50:65], (*Host).Crash), 60},

@@ -17,16 +17,16 @@ type roster interface {
 	Leave()
 }
 
-// KeepRosters registers each upgraded, long-running peer that starts from now on as one of the site's machines. Replay
+// KeepRosters registers each long-running peer that starts from now on as one of the site's machines. Replay
 // needs that.
 func (w *World) KeepRosters() { w.keepsRosters = true }
 
-func (h *Host) keepsRoster() bool { return h.w.keepsRosters && !h.options.Older && h.sender == nil }
+func (h *Host) keepsRoster() bool { return h.w.keepsRosters && h.sender == nil }
 
 // startRoster starts the roster where it matters. A peer with a disk needs one even if it is not
 // listed, to wait for absent machines.
 func (h *Host) startRoster() {
-	if !h.keepsRoster() && (h.disk == nil || h.options.Older) {
+	if !h.keepsRoster() && h.disk == nil {
 		return
 	}
 	h.roster = h.mesh.StartRoster(mesh.RosterConfig{

@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"errors"
 	"math"
 	"strings"
 
@@ -14,9 +13,6 @@ func (w *World) JudgeTransient() { w.readsTransient = true }
 
 // PostTransient is like Post, but sends a transient message. If the topic is empty, the message has only a text.
 func (h *Host) PostTransient(head wire.Head, keep bool, text []byte) (seq uint64, err error) {
-	if h.options.Older {
-		return 0, errors.New("a peer of an earlier release has no transient messages")
-	}
 	post := outbox.Post{Text: text}
 	if head.Topic != "" {
 		post = postOf(&head, keep, text)

@@ -52,7 +52,7 @@ func (s steps) Deliver() {
 }
 
 func (s steps) Tend() (published bool) {
-	return s.w.failure == nil && (s.publisher.tendOutbox() || s.tendRoster() || s.tendBundles() || s.tendPresence() || s.tendGroups())
+	return s.w.failure == nil && (s.publisher.publishIfQueued() || s.tendRoster() || s.tendBundles() || s.tendPresence() || s.tendGroups())
 }
 
 func (s steps) Fetch() {

@@ -12,7 +12,6 @@ import (
 // narrowRun has one peer behind a narrow line, while a peer publishes more than that carries in seconds.
 type narrowRun struct {
 	uplink bool // the publisher is the one behind the line
-	older  bool // some other peers are of release 0.3.0
 }
 
 func pick[T int | time.Duration](r *rand.Rand, choices ...T) T { return choices[r.IntN(len(choices))] }
@@ -22,8 +21,8 @@ func (n narrowRun) traffic(t *testing.T, seed uint64) Traffic {
 	r := rand.New(rand.NewPCG(seed, 0))
 	w := New(Config{Seed: seed, RetainBytes: 32 << 20})
 	w.NoteArrivals()
-	for i := range pick(r, 3, 4, 5, 8) {
-		w.Add(Options{Older: n.older && (i == 2 || i > 0 && r.IntN(2) == 0)}).Start()
+	for range pick(r, 3, 4, 5, 8) {
+		w.Add(Options{}).Start()
 	}
 	w.Run(4 * time.Second)
 	slow, publisher := w.hosts[0], w.hosts[1]
@@ -53,17 +52,15 @@ func (n narrowRun) traffic(t *testing.T, seed uint64) Traffic {
 }
 
 // An uplink wastes more than a downlink. What a publisher has queued for its children by the time that they leave it crosses the
-// line in vain. With older neighbors, which measure nothing, it may not become a leaf at all.
+// line in vain.
 func TestANarrowLineWastesLittle(t *testing.T) {
 	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}
 	for run, mostPercent := range map[narrowRun]quantity.Bytes{
-		{}:                          3,
-		{older: true}:               10,
-		{uplink: true}:              15,
-		{uplink: true, older: true}: 30,
+		{}:             3,
+		{uplink: true}: 15,
 	} {
 		var sum Traffic
 		for seed := range uint64(25) {

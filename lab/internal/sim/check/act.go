@@ -130,7 +130,6 @@ var place = regexp.MustCompile(`peer/[^ ]+\.go:\d+`)
 func (p *play) addPeers() {
 	for n := 1; n <= p.s.Peers; n++ {
 		o := sim.Options{Firewalled: slices.Contains(p.s.Siphoners, n), History: slices.Contains(p.s.History, n)}
-		o.Older = slices.Contains(p.s.Older, n)
 		if slices.Contains(p.s.Data, n) {
 			o.Data = true
 			o.Retain = max(p.s.DataRetain, p.s.retain())

@@ -54,7 +54,6 @@ func (s *Schedule) fields() []field {
 		{"scale", &s.Scale, 2, 256},
 		{"siphoners", &s.Siphoners, 1, peers},
 		{"history", &s.History, 1, peers},
-		{"older", &s.Older, 1, peers},
 		{"data", &s.Data, 1, peers},
 		{"data-retain", &s.DataRetain, float64(time.Second), float64(maxEnd)},
 		{"share", choice{&s.share, "yes", "no"}, 0, 0},

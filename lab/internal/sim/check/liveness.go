@@ -53,11 +53,6 @@ func (p *play) actTwo() {
 		p.thrifty, p.remembered, p.sendersGone, values.note, p.whole, p.readersBack, p.chatted, p.listed, p.owed, p.grown, values.agreed, p.answered, p.worked, p.newcomer, p.kept, p.frugal, p.quiet, p.whole,
 		p.guestsIn, p.sendersHeard, p.counted, p.settled, p.told, p.moved, values.lasting, p.direct,
 	}
-	if len(p.s.Older) > 0 && p.s.keepsValues() { // copies go on for ever, so the mesh never comes to rest
-		demands = []func() bool{
-			p.sendersGone, values.note, p.whole, p.readersBack, p.listed, values.agreed, p.told, p.moved, p.outlived, p.newcomer, values.agreed,
-		}
-	}
 	for _, rule := range atRest {
 		p.w.Armed.Note(rule, false)
 	}

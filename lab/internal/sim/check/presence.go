@@ -34,9 +34,6 @@ func (m *maker) holders() {
 	if m.rng.IntN(holdOneIn) > 0 || m.End > time.Hour { // Days of heartbeats would take too long to simulate.
 		return
 	}
-	if len(m.Older) == 0 && !m.keepsValues() && m.chance(40) {
-		m.Older = m.some(m.number(1, m.Peers/2))
-	}
 	for range m.number(2, 5) {
 		step := Step{At: m.time(0, m.End), Verb: Hold, Peers: m.few(), Count: m.number(1, 3), Bytes: quantity.Bytes(m.number(0, 100))}
 		step.Peers = step.Peers[:min(len(step.Peers), max(1, maxHeartbeatCopies/m.Peers))]
@@ -65,7 +62,7 @@ func (s *Schedule) holds() bool {
 
 func (p *play) hold(h *sim.Host, s *Step) {
 	for i := range s.Count {
-		_ = h.Announce(fmt.Sprint("name/", i), text(h, s.At, i, int(s.Bytes))) // A peer that is down or of an older release refuses.
+		_ = h.Announce(fmt.Sprint("name/", i), text(h, s.At, i, int(s.Bytes))) // A peer that is down refuses.
 	}
 }
 

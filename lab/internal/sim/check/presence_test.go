@@ -3,22 +3,15 @@ package check
 import "testing"
 
 func TestSchedulesWithPresence(t *testing.T) {
-	withOlder := 0
 	for seed, found := uint64(1), 0; found < 12; seed++ {
 		s := Make(seed, 6, 12)
 		if !s.holds() {
 			continue
 		}
 		found++
-		if len(s.Older) > 0 {
-			withOlder++
-		}
 		if v := s.Run(Options{}).Violation; v != nil {
 			t.Errorf("seed %d: %v", seed, v)
 		}
-	}
-	if withOlder == 0 {
-		t.Error("no schedule has a peer of an earlier release")
 	}
 }
 

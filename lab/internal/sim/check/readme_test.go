@@ -45,7 +45,7 @@ func TestTheExampleOfTheReadmeHasAcknowledgementsAtStake(t *testing.T) {
 
 func TestEachLineOfTheReadmeCanBeRead(t *testing.T) {
 	_, list := readmeSchedules(t)
-	for _, apart := range []string{"work|deploy|batch", "older|keep|chat|hold|batch", "older|keep|chat|work|deploy"} {
+	for _, apart := range []string{"work|deploy|batch", "keep|chat|hold|batch", "keep|chat|work|deploy"} {
 		text := regexp.MustCompile(`(?m)^(\w+ )?(`+apart+`) .*$`).ReplaceAllString(list, "")
 		if _, err := Parse(text); err != nil {
 			t.Errorf("without %s: %v", apart, err)

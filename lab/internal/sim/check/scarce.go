@@ -24,7 +24,7 @@ const (
 func (m *maker) scarcity() {
 	m.rng = rand.New(rand.NewPCG(m.Seed, 0x736361726365))
 	drawn := m.chance(scarcePercent) || m.Seed >= scarceFrom
-	if !drawn || m.RetainBytes > 0 || m.Bandwidth > 0 || len(m.Older) > 0 || m.orphans {
+	if !drawn || m.RetainBytes > 0 || m.Bandwidth > 0 || m.orphans {
 		return
 	}
 	m.RetainBytes = 16 << 20

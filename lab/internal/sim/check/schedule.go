@@ -19,7 +19,6 @@ type Schedule struct {
 	History    []int         // of the peers: they ask for what was said before them
 	Data       []int         // of the peers: they have a disk
 	DataRetain time.Duration // their retention, if it is longer than that of the others
-	Older      []int         // of the peers: they are of release 0.3.0
 	share      bool          // its workers share the work
 	ordinary   bool          // it stays inside the promise, and the oracle checks it
 	rosters    bool          // its peers list themselves as the site's machines, as real ones do

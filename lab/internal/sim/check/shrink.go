@@ -129,7 +129,6 @@ func (s *Schedule) drop(n int) {
 	}
 	s.Siphoners, s.History, s.JoinPeers = less(s.Siphoners), less(s.History), less(s.JoinPeers)
 	s.Data = less(s.Data)
-	s.Older = less(s.Older)
 	s.Slots = slices.Clone(s.Slots)
 	for i := range s.Slots {
 		s.Slots[i].Peers = less(s.Slots[i].Peers)

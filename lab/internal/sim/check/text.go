@@ -309,7 +309,7 @@ func (s *Schedule) check() error {
 	case s.has(get) || s.has(dump) || s.has(retire) || s.has(remove) || s.has(replace):
 		return errors.New(`get, dump, retire, remove and replace are steps of an ordinary schedule: add the line "ordinary yes"`)
 	case s.hasWorkers() && !s.allowsWorkers():
-		return errors.New("the judge of workers knows no values, names, batches or older peers: leave out work, or keep, chat on a topic, hold, batch and older")
+		return errors.New("the judge of workers knows no values, names or batches: leave out work, or keep, chat on a topic, hold and batch")
 	case s.has(Batch) && s.keepsValues():
 		return errors.New("the judge of values knows none that only a disk had: leave out batch, or keep and chat on a topic")
 	}

@@ -30,12 +30,6 @@ func (m *maker) chatter() {
 		return
 	}
 	values := m.keepsValues()
-	if !values && m.chance(30) {
-		m.Older = m.some(m.number(1, m.Peers/2))
-	}
-	// A peer of an older release gets a transient value only when the value is next republished, which takes half the
-	// retention time.
-	values = values && (len(m.Older) == 0 || m.Retain > 0 && max(m.Retain, m.DataRetain) <= outliveUpTo)
 	for range m.number(1, 4) {
 		step := Step{
 			At: m.time(max(0, m.End-20*time.Second), m.End), Verb: Chat, Peers: m.speaker(), Count: m.number(1, 25),
@@ -80,7 +74,7 @@ func (p *play) chatted() bool {
 		return true
 	}
 	if h := p.honest(); h != nil {
-		_, _ = h.PostTransient(wire.Head{}, false, text(h, p.w.Now(), 0, 0)) // A peer of an older release refuses.
+		_, _ = h.PostTransient(wire.Head{}, false, text(h, p.w.Now(), 0, 0)) // The checker expects no delivery if the peer refuses.
 	}
 	most := owedWithin + p.ring() + p.lossy()
 	return p.within(most, p.w.Unchatted(most))

@@ -61,9 +61,6 @@ func (m *maker) values() {
 	if m.chance(30) {
 		m.wrongClocks()
 	}
-	if m.chance(30) {
-		m.Older = m.some(m.number(1, m.Peers/2))
-	}
 	if m.chance(40) {
 		m.Limits = m.number(2, 8)
 	}

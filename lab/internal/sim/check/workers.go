@@ -36,10 +36,10 @@ const (
 func (s *Schedule) hasWorkers() bool { return s.has(work, deploy) }
 
 // allowsWorkers reports whether a consumer group can be added to the schedule. A group stores its state in retained
-// values and presence announcements, which would confuse the checkers of those features. Peers of an older release and
-// batch senders also rule a group out.
+// values and presence announcements, which would confuse the checkers of those features. Batch senders also
+// rule a group out.
 func (s *Schedule) allowsWorkers() bool {
-	return len(s.Older) == 0 && !s.keepsValues() && !s.has(Hold, Batch)
+	return !s.keepsValues() && !s.has(Hold, Batch)
 }
 
 // workers adds a consumer group that works during the schedule's faults, and then during some faults that target

@@ -27,7 +27,6 @@ const (
 	deliveryPage = "docs/delivery.md"
 	lossesPage   = "docs/reference/losses.md"
 	readersPage  = "docs/reference/readers.md"
-	upgradesPage = "docs/reference/older-releases.md"
 
 	// falseAlarmsPage is outside the manual. It has only warnings and errors that lose no message.
 	falseAlarmsPage = "lab/internal/sim/check/README.md"
@@ -223,15 +222,6 @@ var (
 		page: lossesPage,
 		row:  "A message is published just after a new reader or consumer group starts, but reaches the reader's peer much later",
 		told: notTold,
-	})
-
-	// A publisher of release 0.3.0 does not tell its neighbors that its clock has jumped. If it restarts with its clock
-	// ahead, its saved messages seem older than they are. A neighbor does not deliver those that seem to predate its start.
-	olderPeerMisdates = declare(allowance{
-		name: "olderPeerMisdates",
-		page: upgradesPage,
-		row:  "Warnings of losses from wrong clocks",
-		told: noColumn,
 	})
 
 	// A guest is a peer that cannot be dialled. Its neighbor may drop it at any time to make room for another peer, so

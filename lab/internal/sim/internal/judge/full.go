@@ -102,18 +102,11 @@ func (p *positionFacts) covers(publisher, seq uint64, bundles *bundle.Dictionary
 // dropped because a wrong clock made the message seem expired.
 func (r *Reader) mayRepeat(m *journal.Message, published *Message) bool {
 	publisher := journal.Publisher(m.Origin)
-	if !m.Late && !r.w.mayLoseLate(published, r.stay().began) || r.position.covers(publisher, m.Seq, r.at.peer.Bundles()) {
+	if !m.Late || r.position.covers(publisher, m.Seq, r.at.peer.Bundles()) {
 		return false
 	}
 	expiredEarly := r.position.droppedOld && r.w.ages.isMisjudged(sentMessage{r.w.Ledger.byName[m.Origin], m.Seq})
 	return fullPositionRepeats.grants(expiredEarly || r.position.overflowed || r.position.covers(publisher, m.Seq, r.w.bundles.ever()))
-}
-
-// mayLoseLate reports whether the protocol may be unable to mark m as late for a reader that has resumed at the given time. A
-// peer of an older release relays a message of uncertain age with its latest possible date, and without the flag.
-func (w *World) mayLoseLate(m *Message, resumed time.Duration) bool {
-	isOlder := func(h *Host) bool { return h.options.Older }
-	return slices.ContainsFunc(w.hosts, isOlder) && w.ages.youngest(m) > resumed
 }
 
 // notePosition is called for each record that the consumer group saves.

@@ -12,7 +12,6 @@ type Options struct {
 	Links, Serve   int
 	History        bool  // The peer asks for the messages from before its start.
 	Firewalled     bool  // The host is added as one that cannot be dialled.
-	Older          bool  // The peer is of release 0.3.0.
 	Join           []int // The numbers of the hosts on the peer's join list.
 	Domain         int   // The host's multicast domain.
 	Retain         time.Duration

@@ -169,7 +169,7 @@ func (r *Reader) mayExpect(x sentMessage) bool {
 // it ignores that a loss notice (a gap) can move that start back in time.
 func (r *Reader) mayExpectFromStart(x sentMessage) bool {
 	w := r.w
-	if r.history || countBeforeStart.grants(w.disks.misdating() || r.predatesOlderClocks()) {
+	if r.history || countBeforeStart.grants(w.disks.misdating()) {
 		return true
 	}
 	if had := r.hadOf(x.speaker); had > 0 && !r.full {
@@ -177,16 +177,6 @@ func (r *Reader) mayExpectFromStart(x sentMessage) bool {
 	}
 	m := &w.Ledger.Speakers[x.speaker].Messages[x.seq-1]
 	return countBeforeStart.grants(r.began-w.ages.youngest(m)-startSlack <= w.ages.mistaken())
-}
-
-// predatesOlderClocks reports whether a peer of release 0.3.0 may treat every old message as published after the
-// reader's start. That release cannot encode a time that is more than one retention time before the sending peer
-// started. If the reader started earlier than that, all older timestamps are rounded up to a time after the reader's
-// start.
-func (r *Reader) predatesOlderClocks() bool {
-	isOlder := func(h *Host) bool { return h.options.Older }
-	beginsLater := func(h *Host) bool { return h.begun()-r.w.window() > r.began-startSlack }
-	return slices.ContainsFunc(r.w.hosts, isOlder) && slices.ContainsFunc(r.w.hosts, beginsLater)
 }
 
 func (r *Reader) hadOf(speaker int) uint64 {

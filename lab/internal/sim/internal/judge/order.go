@@ -95,7 +95,7 @@ func (j *hostWaitJudge) judgeWait(o *Order, began time.Duration, err error) {
 	}
 	able := 1
 	for _, l := range h.links {
-		if far := h.neighbor(l); far != nil && l.since < began-settled && (far.folder != nil || h.folder == nil) && !far.options.Older {
+		if far := h.neighbor(l); far != nil && l.since < began-settled && (far.folder != nil || h.folder == nil) {
 			able++
 		}
 	}

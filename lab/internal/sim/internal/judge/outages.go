@@ -110,21 +110,6 @@ func (h *Host) mayExpireEarly(x sentMessage) bool {
 	return clockExpiresEarly.grants(w.ages.isMisjudged(x) && apparentAge > h.window())
 }
 
-// mayTakeForHistory reports whether x may seem to predate this peer's start, because its publisher is of release 0.3.0 and
-// has restarted with its clock ahead.
-func (h *Host) mayTakeForHistory(x sentMessage) bool {
-	w := h.w
-	m := w.message(x)
-	publisher := w.Ledger.Speakers[x.speaker].Host
-	if h.options.History || !publisher.options.Older {
-		return false
-	}
-	misdated := slices.ContainsFunc(w.disks.power.comebacks, func(c comeback) bool {
-		return c.host == publisher && c.misjudged && c.at >= m.At
-	})
-	return olderPeerMisdates.grants(misdated && !w.ages.afterStart(h, m.accepted()-w.disks.power.ahead))
-}
-
 // mayTakeAgain reports whether this peer may deliver m a second time. Two things must coincide: the peer has evicted
 // the last sequence numbers of some publishers, and a restart has made m look newer than it is.
 func (j *hostDiskJudge) mayTakeAgain(m *Message) bool {

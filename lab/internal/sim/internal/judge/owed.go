@@ -82,9 +82,6 @@ func (w *World) missing(most int, until time.Duration, behindRuined bool) (count
 				if holderStaysAway.grants(h.late(s, seq) && !w.somebodyHas(k, seq)) || w.disks.ruined(k, seq) {
 					continue
 				}
-				if h.mayTakeForHistory(sentMessage{k, seq}) {
-					continue
-				}
 				if count++; len(list) < most {
 					list = append(list, Missing{h, s, seq})
 				}

@@ -101,9 +101,8 @@ func (h *Host) NotePresenceChange(c *presence.Change) {
 }
 
 // Mislisted returns a violation while a peer that watches presence has a wrong list of tokens (announced names). The
-// list must have the tokens of all peers that are reachable without passing a peer of an older release. It must not
-// have a released token, or a token of a dead or unreachable peer. The tokens of peers that cannot be dialled are
-// optional.
+// list must have the tokens of all reachable peers. It must not have a released token, or a token of a dead or
+// unreachable peer. The tokens of peers that cannot be dialled are optional.
 func (w *World) Mislisted() *Violation {
 	for _, h := range w.hosts {
 		if !h.attends() || !h.attendance.watched || h.firewalled {
@@ -118,7 +117,7 @@ func (w *World) Mislisted() *Violation {
 
 func (h *Host) mislisted() string {
 	listed := h.attendance.listed
-	for _, holder := range h.w.transient.upgradedReach(h) {
+	for _, holder := range h.w.transient.reachable(h) {
 		if !holder.attends() {
 			continue
 		}

@@ -324,7 +324,7 @@ func (r *Reader) evictedBeforeStart(x sentMessage) bool {
 // message is close to its expiry. Such peers wait for an absent machine.
 func (w *World) isOrdinary() bool {
 	unusual := func(h *Host) bool {
-		return h.run > 0 && (h.folder == nil || h.options.Older || h.disk.misdated || h.disk.outage.lasted(w.now) > 0)
+		return h.run > 0 && (h.folder == nil || h.disk.misdated || h.disk.outage.lasted(w.now) > 0)
 	}
 	usualLimits := len(w.lesser) == 0 && w.cfg.Limits == 0 && w.cfg.Scale == 0
 	return usualLimits && w.now < w.cfg.Retain/2 && !slices.ContainsFunc(w.hosts, unusual)

@@ -82,7 +82,7 @@ func (j *ageJudge) ageSlack(age time.Duration, hops int) time.Duration {
 
 // Unchatted returns a check for lost transient messages. The check returns a violation while a peer lacks a message
 // that it must get. A peer must get a message if the publisher still runs, none of the publisher's messages is about to
-// expire, and the publisher reaches the peer through upgraded peers.
+// expire, and the publisher reaches the peer.
 func (w *World) Unchatted(within time.Duration) func() *Violation {
 	due := map[*chatter]int{}
 	for _, c := range w.transient.chatters {
@@ -96,7 +96,7 @@ func (w *World) Unchatted(within time.Duration) func() *Violation {
 			if due[c] == 0 || c.host.run != c.run || !c.host.HoldsValues() {
 				continue
 			}
-			for _, h := range w.transient.upgradedReach(c.host)[1:] {
+			for _, h := range w.transient.reachable(c.host)[1:] {
 				if v := h.transient.lacksChat(c, due[c]); v != nil {
 					return v
 				}
@@ -117,12 +117,12 @@ func (j *hostTransientJudge) lacksChat(c *chatter, count int) *Violation {
 	return nil
 }
 
-// upgradedReach lists from, and the long-running peers that it can reach without passing a peer of an earlier release.
-func (j *transientJudge) upgradedReach(from *Host) []*Host {
+// reachable lists from, and the long-running peers that it can reach.
+func (j *transientJudge) reachable(from *Host) []*Host {
 	reach := []*Host{from}
 	for i := 0; i < len(reach); i++ {
 		for _, l := range reach[i].links {
-			if far := j.w.byID[l.id]; far.id == l.id && far.HoldsValues() && !far.options.Older && !slices.Contains(reach, far) {
+			if far := j.w.byID[l.id]; far.id == l.id && far.HoldsValues() && !slices.Contains(reach, far) {
 				reach = append(reach, far)
 			}
 		}
