@@ -94,7 +94,7 @@ func TestAValueOutlivesTheRetentionAndEveryPeer(t *testing.T) {
 	})
 }
 
-func TestValuesAreNotCopiedAmongUpgradedPeers(t *testing.T) {
+func TestAValueIsDeliveredOnceHoweverLongItIsKept(t *testing.T) {
 	nightly.Long(t)
 	withReaderLAN(t, 5, 10*time.Second, func(l *readerLAN) {
 		early := l.listen(l.nodes[1], ListenOptions{})
@@ -107,13 +107,6 @@ func TestValuesAreNotCopiedAmongUpgradedPeers(t *testing.T) {
 		resumed := l.listen(l.nodes[3], ListenOptions{Position: later.Position()})
 		l.want(resumed)
 		l.wantTold(resumed, 0, 0)
-		var copies uint64
-		for _, n := range l.nodes {
-			copies += n.mustStatus().Values.Copied
-		}
-		if copies > 0 {
-			l.t.Errorf("%d copies", copies)
-		}
 	})
 }
 

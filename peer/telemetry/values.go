@@ -25,7 +25,7 @@ func newValueMetrics(
 		count:      level("hearsay.values", "{value}", "Topics that have a kept value, including the peers' own records."),
 		size:       level("hearsay.values.size", "By", "Bytes of the kept values."),
 		limit:      level("hearsay.values.limit", "By", "The size beyond which this peer refuses to set more values."),
-		copied:     counter("hearsay.values.copied", "{message}", "Copies that this peer has published for neighbors of earlier releases."),
+		copied:     counter("hearsay.values.copied", "{message}", "Always 0."),
 		superseded: counter("hearsay.values.superseded", "{message}", "Kept messages that arrived after a newer value of their topic."),
 		refused:    counter("hearsay.values.refused", "{value}", "Values that this peer refused to set, at a limit."),
 		dropped:    counter("hearsay.values.dropped", "{value}", "Values of other peers for which this peer had no room."),

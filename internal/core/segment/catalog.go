@@ -3,7 +3,6 @@ package segment
 import (
 	"errors"
 	"io/fs"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -28,18 +27,6 @@ type Catalog struct {
 	Gone    map[wire.Origin]Run
 
 	Return Return // describes the downtime before this run
-}
-
-// FilledSince estimates the time, in Unix nanoseconds, after which the given number of bytes was saved. The real amount may be
-// less by one segment. It returns math.MinInt64 if the folder contains fewer bytes.
-func (c *Catalog) FilledSince(bytes int64) int64 {
-	for _, x := range slices.Backward(c.Extents) {
-		if bytes -= x.Weight; bytes <= 0 && len(x.Parts) > 0 {
-			_, newest := x.times()
-			return newest
-		}
-	}
-	return math.MinInt64
 }
 
 const (

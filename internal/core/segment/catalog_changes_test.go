@@ -1,20 +1,9 @@
 package segment
 
 import (
-	"math"
 	"testing"
 	"time"
 )
-
-func TestFilledSinceReturnsTheNewestTimeOfTheSegmentThatReachesTheSize(t *testing.T) {
-	until := func(second int64) []Part { return []Part{{Runs: []Run{{Oldest: second - 1, Newest: second}}}} }
-	c := Catalog{Extents: []*Extent{{Weight: 100, Parts: until(10)}, {Weight: 100}, {Weight: 100, Parts: until(30)}}}
-	for bytes, want := range map[int64]int64{100: 30, 101: 10, 300: 10, 301: math.MinInt64} {
-		if got := c.FilledSince(bytes); got != want {
-			t.Errorf("%d bytes are filled since %d, want %d", bytes, got, want)
-		}
-	}
-}
 
 func TestANewLimitMovesTheHorizonsAndAGrowingSegmentKeepsThem(t *testing.T) {
 	l := newSmallLog(t)

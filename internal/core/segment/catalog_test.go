@@ -126,14 +126,14 @@ func TestTheCatalogSaysHowFarItsLimitReachesBack(t *testing.T) {
 	l.fill(100, nil)
 	each := int64(len(l.saved[smallOrigin(0)][0].Body) + Overhead)
 	ago := func(at int64) int64 { return int64(l.now.Sub(time.Unix(0, at)).Seconds()) } // as many messages
-	if c := CatalogOf(l.Saver); c.Horizon != math.MinInt64 || c.FilledSince(c.Weight+1) != math.MinInt64 || c.Weight < 100*each || c.Weight > 110*each {
+	if c := CatalogOf(l.Saver); c.Horizon != math.MinInt64 || c.Weight < 100*each || c.Weight > 110*each {
 		t.Errorf("with room to spare it has %+v", c)
 	}
 	SetLimit(l.Saver, 60*each)
 	l.step()
 	c := CatalogOf(l.Saver)
 	const segment = 12 // messages. The open one has no ages yet
-	for what, got := range map[string][2]int64{"horizon": {ago(c.Horizon), 60}, "brink": {ago(c.Brink), 52}, "halfway": {ago(c.Halfway), 30}, "filled": {ago(c.FilledSince(40*each)) + segment, 40}} {
+	for what, got := range map[string][2]int64{"horizon": {ago(c.Horizon), 60}, "brink": {ago(c.Brink), 52}, "halfway": {ago(c.Halfway), 30}} {
 		if got[0] < got[1] || got[0] > got[1]+segment {
 			t.Errorf("%s: %d messages back, want %d", what, got[0], got[1])
 		}

@@ -17,7 +17,7 @@ import (
 // describe is all that a saver and its readers know of the segments.
 func (l *smallLog) describe() string {
 	c := CatalogOf(l.Saver)
-	text := fmt.Sprintln(c.Weight, c.Limit, c.Horizon, c.Halfway, c.FilledSince(3000))
+	text := fmt.Sprintln(c.Weight, c.Limit, c.Horizon, c.Halfway)
 	for _, s := range l.segments {
 		x := s.extent
 		table, err := x.readTable(l.indexes, true)

@@ -14,8 +14,8 @@ func (t *Table) SetLimits(sets, holds int) {
 // Holds returns how many bytes of values the table accepts from other peers.
 func (t *Table) Holds() int { return t.acceptLimit }
 
-// HeldBeside returns how many bytes of values a peer of a release before 0.5.0 accepts from other peers. Those releases derive
-// that capacity from logBytes, the size limit of their log.
+// HeldBeside returns how many bytes of values a peer accepts from other peers if it reports no capacity. That capacity
+// follows from logBytes, the size limit of its log.
 func HeldBeside(logBytes int) int { return NewTable(logBytes).acceptLimit }
 
 // sharedReserve is how many bytes Fit leaves free in the smallest table of any peer. The space is for gateways' records, such

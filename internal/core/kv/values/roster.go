@@ -6,8 +6,7 @@ import (
 )
 
 // The roster is the list of a site's machines (package roll). Each peer stores its own entry as a value in the table. These
-// values do not count toward the users' limits or the statistics. They are not republished for neighbors of older releases,
-// because those releases would deliver them to ordinary readers.
+// values do not count toward the users' limits or the statistics.
 
 const (
 	// RosterTopics is the topic prefix of the machines' records. The machine's name follows.

@@ -28,8 +28,8 @@ type sitePeer struct {
 	version uint64
 	runs    int // how many publishers cron has made
 
-	loading, older, apart bool
-	longest               time.Duration
+	loading, apart bool
+	longest        time.Duration
 }
 
 func inSite(p *peer) *sitePeer {
@@ -51,7 +51,6 @@ func peerAmongFolders(t *testing.T, retain time.Duration) *sitePeer {
 }
 
 func (s *sitePeer) LoadsValues() bool               { return s.loading }
-func (s *sitePeer) HasOlder() bool                  { return s.older }
 func (s *sitePeer) LongestRetention() time.Duration { return s.longest }
 func (s *sitePeer) MayBeBehind() bool               { return s.apart }
 func (s *sitePeer) IsInSync() bool                  { return !s.apart }
@@ -195,10 +194,10 @@ func TestAPositionCitesABundleOnlyWhenItIsRipe(t *testing.T) {
 	}
 }
 
-func TestBesideAnOlderReleaseAPositionFoldsOnlyWhatDoesNotFit(t *testing.T) {
+func TestWhileThePeerLoadsValuesAPositionFoldsOnlyWhatDoesNotFit(t *testing.T) {
 	for count, folds := range map[int]bool{position.MaxPublishers: false, 1000: true} {
 		s := inSite(firstPeer(t))
-		s.older = true
+		s.loading = true
 		f := fieldsOf(t, s.folded(count))
 		if f.NeedsBundles() != folds || f.HasLeftOut() || len(f.Marks) <= position.MaxPublishers-bundle.Size {
 			t.Errorf("of %d publishers it has %d marks, and needs bundles: %t", count, len(f.Marks), f.NeedsBundles())

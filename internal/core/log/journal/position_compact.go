@@ -90,11 +90,11 @@ func (p *Position) has(publisher, seq uint64) bool {
 }
 
 // fold replaces marks with citations of bundles, the oldest first, until the position is small. A
-// release up to 0.7.0 cannot look bundles up, and may warn the reader of a loss instead. So while
-// the mesh has such a peer, fold replaces only as many marks as it must to fit the text.
+// peer that is still loading values may have bundles that the mesh has deleted. At such a peer, fold
+// replaces only as many marks as it must to fit the text.
 func (p *Position) fold() {
 	target := p.spareMarks()
-	if p.site().older {
+	if p.site().loading {
 		target = p.maxMarks()
 	}
 	excess := len(p.marks) - target

@@ -24,9 +24,6 @@ type Site interface {
 	// LoadsValues reports whether the peer is still fetching the mesh's values, so that a missing
 	// bundle may arrive soon.
 	LoadsValues() bool
-	// HasOlder reports whether some peer may run a release up to 0.7.0, which cannot look bundles
-	// up.
-	HasOlder() bool
 	// LongestRetention returns the longest retention time that another peer has reported, or 0.
 	LongestRetention() time.Duration
 	// IsInSync reports whether the peer has all that its neighbors have, or is the only machine of
@@ -39,7 +36,7 @@ type Site interface {
 // siteView is a snapshot of what a position needs to know of its peer. It is immutable.
 type siteView struct {
 	bundles *bundle.Dictionary
-	older   bool          // see Site.HasOlder
+	loading bool          // see Site.LoadsValues
 	retain  time.Duration // see Site.LongestRetention
 	census  *census       // nil if other peers may have publishers that this peer does not know
 }
@@ -92,7 +89,7 @@ func (s *surveyor) view() *siteView {
 	next.bundles = s.catalog.Dictionary()
 	if now := s.clock.now(); s.site != nil && (now >= s.surveyAt || next.bundles != s.current.bundles) {
 		s.surveyAt = now + surveyEvery
-		next.older = s.site.HasOlder()
+		next.loading = s.site.LoadsValues()
 		next.retain = s.site.LongestRetention()
 		next.census = s.renew(next.census)
 	}

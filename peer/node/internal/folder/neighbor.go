@@ -23,11 +23,8 @@ func (f *Folder) CompareWindow(e *overlay.Effect) {
 	}
 	conn, name := e.Conn, e.Link.Name
 	f.shell.After(WindowToldWithin, func(time.Time) {
-		switch w, less := f.shell.Mesh.KeepsMuchLess(conn); {
-		case less && w.Told:
+		if w, less := f.shell.Mesh.KeepsMuchLess(conn); less && w.Told {
 			f.shell.Warn(KeepsLessText, "peer", name, "retain", shell.Days(w.Retain), "retain_bytes", w.Bytes)
-		case less:
-			f.shell.Warn(KeepsLessText, "peer", name, "retain", "unknown: it is of an earlier release")
 		}
 	})
 }
