@@ -45,7 +45,7 @@ func (r *retained) free() {
 // node's event loop.
 func (c *client) listRetained(r *retained, filters []wire.Filter, allowed int) {
 	core := c.server.gate.Core
-	list := journal.ListValues(core.Log, filters)
+	list := core.Log.ListValues(filters)
 	r.values = list.Next(core.Log, nil, allowed)
 	if list.Done() {
 		return

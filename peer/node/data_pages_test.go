@@ -92,7 +92,7 @@ func (l *pagedLAN) wantNumbers(sub *Subscription, first, last, step int) {
 func (l *pagedLAN) wantLittleInMemory(n *testNode) {
 	l.t.Helper()
 	var bytes int
-	must(l.t, n.call(l.t.Context(), func(time.Time) { bytes = n.shell.Mesh.Log().Bytes }))
+	must(l.t, n.call(l.t.Context(), func(time.Time) { bytes = n.shell.Mesh.Log().Bytes() }))
 	if s := n.mustStatus(); bytes > folder.TailBytes+1<<20 || s.Messages.Retained != pagedCount || s.Disk.Skipped > 0 {
 		l.t.Errorf("%d bytes are in memory, %d messages are kept, and %d were not saved", bytes, s.Messages.Retained, s.Disk.Skipped)
 	}

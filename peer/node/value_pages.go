@@ -52,7 +52,7 @@ func (p *valuePages) begin() {
 	r.sender.Publish() // Include the values that the caller has just set.
 	log := r.shell.Mesh.Log()
 	p.alone = r.shell.Mesh.ValueState() == journal.ValuesAlone
-	count := int64(journal.CountValues(log, p.filters, maxCopiedValues))
+	count := int64(log.CountValues(p.filters, maxCopiedValues))
 	switch {
 	case count <= valuePage:
 	case r.copies.TryAcquire(count):

@@ -15,7 +15,7 @@ func (m *Mesh) Restore(now time.Time, s *journal.Saved) journal.Restored {
 	m.ran = now
 	m.cfg.Saves = true
 	m.Log().Advance(now)
-	damaged := journal.MayLackValues(s)
+	damaged := s.MayLackValues()
 	restored := m.tree.Restore(now, s)
 	m.rounds.Restore(m.uptime(), m.pastOfValues(damaged))
 	m.Log().Evidence().SetPartialTable(!m.rounds.WasComplete())

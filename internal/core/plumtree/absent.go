@@ -27,7 +27,7 @@ import (
 //     ends before the later messages would leave the log, and when a neighbor reports the hole as
 //     gone.
 //   - A peer does not wait for messages that it has deleted for their age or for lack of space, or
-//     that it has given up before a restart (journal.IsAbandoned).
+//     that it has given up before a restart (journal.Origin.IsAbandoned).
 //   - A peer does not wait for the messages of its own run. So a publisher that is running and
 //     reachable is never held back for long.
 
@@ -98,7 +98,7 @@ func (b *backfill) absentHolders(o *origin) []string {
 	}
 	names := b.site.AbsentFolders(b.when(b.now))
 	intact := !b.damaged && !o.Top().Damage
-	if intact && !o.Local && b.log.Evidence().OnlyFolders() && !b.site.Knows(o.Name, o.Published-journal.LastHeld(&o.Origin)) {
+	if intact && !o.Local && b.log.Evidence().OnlyFolders() && !b.site.Knows(o.Name, o.Published-o.Origin.LastHeld()) {
 		names = append(names, o.Name)
 	}
 	return names
@@ -162,7 +162,7 @@ func (b *backfill) wasLeftAlone(o *origin) bool { return o.backfill.wasSuspended
 //     Readers would then lose those too.
 //   - A neighbor with a shorter retention or a smaller log has reported them as gone.
 func (b *backfill) mayOutlast(o *origin, h *journal.Hole) bool {
-	if journal.IsAbandoned(&o.Origin, h) && !b.claimed(o, h) {
+	if o.Origin.IsAbandoned(h) && !b.claimed(o, h) {
 		return false
 	}
 	if planted.On(planted.AwaitBriefly) && b.now-o.waitsSince(h) > 15*time.Minute {

@@ -68,16 +68,16 @@ func TestASmallNeighborDoesNotDecideWhatIsGone(t *testing.T) {
 	}
 	c.more(2, false)
 	c.wait(time.Second)
-	if got := c.delivered(); got != "a1 a2 a3 a4 a5 a6" || c.reader.Missed > 0 {
-		t.Errorf("it delivers %q, and has missed %d", got, c.reader.Missed)
+	if got := c.delivered(); got != "a1 a2 a3 a4 a5 a6" || c.reader.Missed() > 0 {
+		t.Errorf("it delivers %q, and has missed %d", got, c.reader.Missed())
 	}
 }
 
 func TestALossBesideSmallNeighborsIsToldLater(t *testing.T) {
 	c := smallNeighborLacks(t)
 	c.wait(unclaimedPatience + time.Second)
-	if got := c.delivered(); got != "a1 a6" || c.reader.Missed != 4 {
-		t.Errorf("it delivers %q, and has missed %d", got, c.reader.Missed)
+	if got := c.delivered(); got != "a1 a6" || c.reader.Missed() != 4 {
+		t.Errorf("it delivers %q, and has missed %d", got, c.reader.Missed())
 	}
 	c.wantState("no neighbor has more", lack.Complete)
 	if n := c.tree.Account().Unoffered; n != 4 {

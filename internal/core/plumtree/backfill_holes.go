@@ -128,7 +128,7 @@ func (b *backfill) reviewHoles() (copied bool) {
 // because a restart has moved their dates forward by the downtime. Readers wait for such holes, but
 // a neighbor that wants to stop need not.
 func (b *backfill) awaitsOnlyExpired(o *origin) bool {
-	held := journal.LastHeld(&o.Origin)
+	held := o.Origin.LastHeld()
 	if held == 0 {
 		return false
 	}

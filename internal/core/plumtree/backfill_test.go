@@ -279,7 +279,7 @@ func TestHistoryBesideExpiredOrigins(t *testing.T) {
 		n.run(5 * time.Minute)
 		if got := len(p.got[speaker.origin]); got != 10 {
 			s := p.tree.Stats()
-			t.Errorf("%d expired origins: got %d of 10; keeper retains %d; Lost %d Missing %d Missed %d", short, got, keeper.tree.Stats().Retained, s.Lost, s.Missing, p.reader.Missed)
+			t.Errorf("%d expired origins: got %d of 10; keeper retains %d; Lost %d Missing %d Missed %d", short, got, keeper.tree.Stats().Retained, s.Lost, s.Missing, p.reader.Missed())
 		}
 	}
 }
@@ -375,7 +375,7 @@ func TestForgottenHistoryIsCounted(t *testing.T) {
 	c.msg(2, 'a', 5, 0)
 	c.wait(time.Minute)
 	if s := c.tree.Stats(); !c.saw("deliver a1") && s.Lost+s.Missing == 0 {
-		t.Errorf("a1 to a3 are neither delivered nor counted: Lost %d, Missed %d", s.Lost, c.reader.Missed)
+		t.Errorf("a1 to a3 are neither delivered nor counted: Lost %d, Missed %d", s.Lost, c.reader.Missed())
 	}
 }
 

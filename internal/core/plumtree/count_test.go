@@ -54,8 +54,8 @@ func TestDeliveredCountsWhatReadersGetOfHistory(t *testing.T) {
 			c.more(1, false)
 			c.wait(2 * historyPatience)
 			got := strings.Fields(c.delivered())
-			if s := c.tree.Stats(); s.Delivered != uint64(len(got)) || c.reader.Missed > 0 {
-				t.Errorf("%v, sides %08b: %d count as delivered; the reader got %v and missed %d", order, sides, s.Delivered, got, c.reader.Missed)
+			if s := c.tree.Stats(); s.Delivered != uint64(len(got)) || c.reader.Missed() > 0 {
+				t.Errorf("%v, sides %08b: %d count as delivered; the reader got %v and missed %d", order, sides, s.Delivered, got, c.reader.Missed())
 			}
 		}
 	}

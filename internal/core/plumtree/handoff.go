@@ -166,7 +166,7 @@ func (h *handoff) done() bool {
 	if (h.shortLived || h.awaitsCommits) && h.unsent() > 0 {
 		return false
 	}
-	return h.log.Messages == 0 && h.log.Count() == 0 || slices.ContainsFunc(h.links, h.takesOver)
+	return h.log.Messages() == 0 && h.log.Count() == 0 || slices.ContainsFunc(h.links, h.takesOver)
 }
 
 // takesOver reports whether the neighbor on l has all messages that we are responsible for, and

@@ -338,8 +338,8 @@ func TestForgottenOriginGoesOn(t *testing.T) {
 		c.msg(1, 'a', 6, 0)
 		for r, missed := range map[*journal.Reader]uint64{&c.reader: 0, &resumed: 0, &slow: 4, &late: 4} {
 			c.tree.log.Read(r, nil, 10)
-			if r.Missed != missed {
-				t.Errorf("a reader is told that it missed %d messages, and not %d", r.Missed, missed)
+			if r.Missed() != missed {
+				t.Errorf("a reader is told that it missed %d messages, and not %d", r.Missed(), missed)
 			}
 		}
 	}
@@ -455,7 +455,7 @@ func TestHistoryIsBounded(t *testing.T) {
 	const limit = 16 << 20
 	c := newTalk(t, 1, func(c *Config) { c.RetainBytes = limit })
 	before, seq := heap(), uint64(1_000_000)
-	for c.tree.log.Bytes < limit*9/10 {
+	for c.tree.log.Bytes() < limit*9/10 {
 		for _, size := range []int{8000, 1, 1, 1, 1} {
 			c.bytes(1, wire.AppendOld(nil, c.clock(90*time.Second)))
 			c.bytes(1, wire.AppendMsg(nil, &wire.Msg{Time: c.clock(90 * time.Second), Hops: 1, Seq: seq, Body: []byte(strings.Repeat("x", size))}))
@@ -463,7 +463,7 @@ func TestHistoryIsBounded(t *testing.T) {
 		}
 	}
 	if used := heap() - before; used > 3*limit {
-		t.Errorf("%d MiB of heap for a log of %d MiB", used>>20, c.tree.log.Bytes>>20)
+		t.Errorf("%d MiB of heap for a log of %d MiB", used>>20, c.tree.log.Bytes()>>20)
 	}
 	runtime.KeepAlive(c)
 }
@@ -518,7 +518,7 @@ func TestAnnouncementsEraseNoHistory(t *testing.T) {
 	n.kill(liar)
 	n.run(time.Minute)
 	if s := b.tree.Stats(); len(b.got[a.origin]) != 10 {
-		t.Errorf("got %d of 10; lost %d missing %d awaited %d reader missed %d", len(b.got[a.origin]), s.Lost, s.Missing, s.Awaited, b.reader.Missed)
+		t.Errorf("got %d of 10; lost %d missing %d awaited %d reader missed %d", len(b.got[a.origin]), s.Lost, s.Missing, s.Awaited, b.reader.Missed())
 	}
 }
 

@@ -104,7 +104,7 @@ func (s *shared) noteLateness(o *origin, a *arrival, e *journal.Entry) {
 // latenessOf returns the lateness to report when message e is sent on l.
 func (l *link) latenessOf(o *journal.Origin, e *journal.Entry) lateness {
 	waited := o.Local && e.Published >= l.late.unshared && e.Published < l.transit.linkedAt-aloneFor
-	return lateness{late: waited || e.Flags&journal.Delayed != 0 || journal.HasUnknownAge(o, e), held: e.Held}
+	return lateness{late: waited || e.Flags&journal.Delayed != 0 || o.HasUnknownAge(e), held: e.Held}
 }
 
 // appendHeld appends a "held" note if the lateness of e differs from that of the previous message

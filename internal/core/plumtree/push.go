@@ -274,7 +274,7 @@ func (p *push) sendSlice(l *link) {
 		c.at.Index++
 		had := l.views[e.Slot].sent
 		left -= p.offer(l, chunk, e)
-		switch rest := journal.EntriesFrom(chunk, c.at); {
+		switch rest := chunk.EntriesFrom(c.at); {
 		case e.Seq <= had:
 			left -= p.skipKnown(l, e.Slot, rest, left)
 		case e.Seq == l.views[e.Slot].sent:

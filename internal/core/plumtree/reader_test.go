@@ -29,8 +29,8 @@ func TestReader(t *testing.T) {
 		c.msg(1, 'a', seq, 0)
 	}
 	list := c.tree.log.Read(&slow, nil, count)
-	if slow.Missed == 0 || int(slow.Missed)+len(list) != count || list[len(list)-1].Seq != count {
-		t.Errorf("a slow reader got %d messages and missed %d of %d", len(list), slow.Missed, count)
+	if slow.Missed() == 0 || int(slow.Missed())+len(list) != count || list[len(list)-1].Seq != count {
+		t.Errorf("a slow reader got %d messages and missed %d of %d", len(list), slow.Missed(), count)
 	}
 	c.msg(1, 'a', count+1, 0)
 	if got := texts(&slow, 9); got != "a2001 " {
@@ -54,7 +54,7 @@ func TestSlowReaderCountsAForgottenOrigin(t *testing.T) {
 	c.msg(1, 'b', 2, 0)
 	c.wait(15 * time.Minute)
 	c.msg(1, 'b', 3, 0)
-	if got := len(c.tree.log.Read(&slow, nil, 99)); got+int(slow.Missed) != 8 {
-		t.Errorf("it read %d and missed %d of 8", got, slow.Missed)
+	if got := len(c.tree.log.Read(&slow, nil, 99)); got+int(slow.Missed()) != 8 {
+		t.Errorf("it read %d and missed %d of 8", got, slow.Missed())
 	}
 }

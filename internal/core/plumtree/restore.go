@@ -112,7 +112,7 @@ func (b *backfill) unclaimedTooLong(o *origin, h *journal.Hole) bool {
 	linked := slices.ContainsFunc(b.links, func(l *link) bool { return l.ready && !l.sender })
 	bytes, limit := b.log.Size()
 	evicted := h.Low == 0 && bytes > limit/2
-	abandoned := journal.IsAbandoned(&o.Origin, h)
+	abandoned := o.Origin.IsAbandoned(h)
 	lone := !linked && !b.log.WasLinked() && b.linkedAt == unknown
 	patience := unclaimedPatience
 	switch {

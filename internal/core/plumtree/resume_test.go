@@ -171,8 +171,8 @@ func TestResumeWaitsForHistory(t *testing.T) {
 		for _, m := range c.tree.log.Read(&resumed, nil, 100) {
 			got += string(m.Text)
 		}
-		if got != texts || resumed.Missed > 0 {
-			t.Fatalf("%s: it reads %q and missed %d, want %q", why, got, resumed.Missed, texts)
+		if got != texts || resumed.Missed() > 0 {
+			t.Fatalf("%s: it reads %q and missed %d, want %q", why, got, resumed.Missed(), texts)
 		}
 	}
 	c.say(1, "SKIP 90s a.7")

@@ -4,7 +4,7 @@ import "fmt"
 
 // Audit checks that every segment numbered from or higher still exists and has all its synced bytes. Without this check, a saver
 // does not notice that another process has deleted or truncated its closed files.
-func Audit(s *Saver, from uint64) error {
+func (s *Saver) Audit(from uint64) error {
 	files, err := s.disk.List()
 	if err != nil {
 		return err

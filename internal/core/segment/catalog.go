@@ -33,7 +33,7 @@ const (
 	// readTries is the number of failed reads of a segment after which the failure counts as damage.
 	readTries = 3
 	// valuesPrefix starts the name of an empty file in the index folder. The rest of the name identifies a segment. The file
-	// records that package valuefile has saved all kept (retained) values in that segment and in earlier ones; see [Release].
+	// records that package valuefile has saved all kept (retained) values in that segment and in earlier ones; see [Saver.Release].
 	valuesPrefix = "values-upto-"
 )
 
@@ -60,8 +60,8 @@ type catalog struct {
 	valuesDue  segmentID // the segment that the valuesPrefix file should name next
 }
 
-// CatalogOf returns the saver's current catalog, or nil if the saver was not opened with [OpenLog].
-func CatalogOf(s *Saver) *Catalog {
+// Catalog returns the saver's current catalog, or nil if the saver was not opened with [OpenLog].
+func (s *Saver) Catalog() *Catalog {
 	if s.catalog == nil {
 		return nil
 	}
@@ -70,14 +70,14 @@ func CatalogOf(s *Saver) *Catalog {
 
 // Recheck schedules a rescan of the segment of x, because a reader did not find the messages that x lists. A later Step does the
 // rescan, and replaces x in the catalog.
-func Recheck(s *Saver, x *Extent) {
+func (s *Saver) Recheck(x *Extent) {
 	if c := s.catalog; slices.Contains(c.current.Extents, x) && !slices.Contains(c.suspects, x.Name) {
 		c.suspects = append(c.suspects, x.Name)
 	}
 }
 
 // SetLimit changes the folder's size limit.
-func SetLimit(s *Saver, bytes int64) {
+func (s *Saver) SetLimit(bytes int64) {
 	if bytes != s.limit {
 		s.limit = bytes
 		s.catalog.rolled = true
@@ -289,7 +289,7 @@ func isTemporary(err error) bool {
 // publish builds a new Catalog, and makes it the current one.
 func (s *Saver) publish() {
 	c := s.catalog
-	next := &Catalog{Weight: s.weight(), Limit: s.limit, Expired: c.expired, Gone: c.gone, Return: c.returned}
+	next := &Catalog{Weight: s.Weight(), Limit: s.limit, Expired: c.expired, Gone: c.gone, Return: c.returned}
 	if c.current != nil && !c.rolled {
 		next.Horizon = c.current.Horizon
 		next.Brink = c.current.Brink

@@ -111,7 +111,7 @@ func (l *smallLog) scatter(t *rapid.T) map[wire.Origin]map[uint64]bool {
 
 func (l *smallLog) stocks() map[wire.Origin]Stock {
 	parts := map[wire.Origin][]*Part{}
-	for _, x := range CatalogOf(l.Saver).Extents {
+	for _, x := range l.Saver.Catalog().Extents {
 		x.AddTo(parts)
 	}
 	stocks := map[wire.Origin]Stock{}
@@ -126,29 +126,29 @@ func TestTheCatalogSaysHowFarItsLimitReachesBack(t *testing.T) {
 	l.fill(100, nil)
 	each := int64(len(l.saved[smallOrigin(0)][0].Body) + Overhead)
 	ago := func(at int64) int64 { return int64(l.now.Sub(time.Unix(0, at)).Seconds()) } // as many messages
-	if c := CatalogOf(l.Saver); c.Horizon != math.MinInt64 || c.Weight < 100*each || c.Weight > 110*each {
+	if c := l.Saver.Catalog(); c.Horizon != math.MinInt64 || c.Weight < 100*each || c.Weight > 110*each {
 		t.Errorf("with room to spare it has %+v", c)
 	}
-	SetLimit(l.Saver, 60*each)
+	l.Saver.SetLimit(60 * each)
 	l.step()
-	c := CatalogOf(l.Saver)
+	c := l.Saver.Catalog()
 	const segment = 12 // messages. The open one has no ages yet
 	for what, got := range map[string][2]int64{"horizon": {ago(c.Horizon), 60}, "brink": {ago(c.Brink), 52}, "halfway": {ago(c.Halfway), 30}} {
 		if got[0] < got[1] || got[0] > got[1]+segment {
 			t.Errorf("%s: %d messages back, want %d", what, got[0], got[1])
 		}
 	}
-	SetLimit(l.Saver, 60*each)
-	if l.step(); CatalogOf(l.Saver) != c || c.Limit != 60*each {
+	l.Saver.SetLimit(60 * each)
+	if l.step(); l.Saver.Catalog() != c || c.Limit != 60*each {
 		t.Error("the catalog changes for nothing")
 	}
 	l.Add(AppendRecord(nil, &Record{Note: true, Published: l.now}))
-	if l.step(); CatalogOf(l.Saver) != c {
+	if l.step(); l.Saver.Catalog() != c {
 		t.Error("a note changes the catalog")
 	}
 	l.Add(AppendRecord(nil, l.next(smallOrigin(1), 0, "a")))
 	l.step()
-	if next := CatalogOf(l.Saver); next == c || next.Horizon < c.Horizon || next.Halfway < c.Halfway {
+	if next := l.Saver.Catalog(); next == c || next.Horizon < c.Horizon || next.Halfway < c.Halfway {
 		t.Errorf("after %+v comes %+v", c, next)
 	}
 	if files := len(l.indexes.files); files > len(c.Extents)+1 || len(c.Extents) > 10 {
@@ -164,7 +164,7 @@ func TestAStartLeavesOutExactlyWhatHasExpired(t *testing.T) {
 		l.indexes.files["notes.txt"] = new(fakeFile)
 		l.now = savedDay.Add(savedWeek + time.Duration(expired+1)*time.Second)
 		l.start()
-		c := CatalogOf(l.Saver)
+		c := l.Saver.Catalog()
 		kept := l.stocks()[smallOrigin(0)].Update(nil, nil, l.catalog.since)
 		if c.Expired != int(expired) || c.Gone[smallOrigin(0)].Last != expired || kept.Count(1, 60) != 60-expired {
 			t.Errorf("%d have expired, and it says %d and %v, and keeps %v", expired, c.Expired, c.Gone, kept.Runs)
@@ -172,7 +172,7 @@ func TestAStartLeavesOutExactlyWhatHasExpired(t *testing.T) {
 		if l.indexes.files["notes.txt"] == nil || l.indexes.files["00000099-0000000000000000.v1.idx0"] != nil {
 			t.Error("it deletes a foreign file, or keeps a stale index")
 		}
-		if l.fill(1, nil); CatalogOf(l.Saver).Expired != 0 || CatalogOf(l.Saver).Gone != nil {
+		if l.fill(1, nil); l.Saver.Catalog().Expired != 0 || l.Saver.Catalog().Gone != nil {
 			t.Error("a later catalog has the counts of the start")
 		}
 		l.cfg.Retain *= 2
@@ -183,7 +183,7 @@ func TestAStartLeavesOutExactlyWhatHasExpired(t *testing.T) {
 			l.now = l.now.Add(2 * l.cfg.Retain)
 			l.step()
 		}
-		if left := CatalogOf(l.Saver).Extents; len(left) > 0 || len(l.indexes.files) > 1 {
+		if left := l.Saver.Catalog().Extents; len(left) > 0 || len(l.indexes.files) > 1 {
 			t.Errorf("%d segments and %d other files outlast the retention", len(left), len(l.indexes.files))
 		}
 	}
@@ -242,11 +242,11 @@ func TestASuspectSegmentIsReadAgainUntilItsStateIsCertain(t *testing.T) {
 		for _, which := range []string{"closed", "open"} {
 			l := newSmallLog(t)
 			l.fill(15, nil)
-			x := CatalogOf(l.Saver).Extents[map[string]int{"open": 1}[which]]
+			x := l.Saver.Catalog().Extents[map[string]int{"open": 1}[which]]
 			c.fault(l, x.Name)
 			began := l.now
-			Recheck(l.Saver, x)
-			Recheck(l.Saver, x)
+			l.Saver.Recheck(x)
+			l.Saver.Recheck(x)
 			for l.step(); l.Status().Rechecks == 0; l.step() {
 				if !l.Deadline().After(l.now) || l.now.Sub(began) > time.Minute {
 					t.Fatalf("%s, %s: at %v the deadline is %v", name, which, l.now, l.Deadline())
@@ -258,7 +258,7 @@ func TestASuspectSegmentIsReadAgainUntilItsStateIsCertain(t *testing.T) {
 			}
 			took := l.now.Sub(began)
 			l.disk = l.files
-			Recheck(l.Saver, x) // it has left the catalog, so this does nothing
+			l.Saver.Recheck(x) // it has left the catalog, so this does nothing
 			l.fill(1, nil)
 			s, has := l.Status(), l.stocks()[smallOrigin(0)]
 			if took != c.takes || s.Rechecks != 1 || s.MissingSegments != c.missing || (s.DamagedBytes > 0) != (c.lost && c.missing == 0) {
@@ -267,7 +267,7 @@ func TestASuspectSegmentIsReadAgainUntilItsStateIsCertain(t *testing.T) {
 			if (has.Count(1, 15) < 15) != c.lost || !has.Has(16) {
 				t.Errorf("%s, %s: it has %v", name, which, has.Runs)
 			}
-			for _, x := range CatalogOf(l.Saver).Extents {
+			for _, x := range l.Saver.Catalog().Extents {
 				if sound := NewPager(l.files, l.indexes).Verify(x); !sound && !c.lost || sound && x.unreadable {
 					t.Errorf("%s, %s: %s is sound: %t", name, which, x.Name, sound)
 				}
@@ -283,27 +283,27 @@ func TestAStartReadsTheNewestSegmentsAndThoseWhoseValuesAreNotReleased(t *testin
 		l.now = l.now.Add(time.Second)
 		l.start()
 		got := ""
-		for _, x := range CatalogOf(l.Saver).Extents {
+		for _, x := range l.Saver.Catalog().Extents {
 			got += map[bool]string{false: "r", true: "-"}[x.Unread]
 		}
-		if got != pattern || Pinned(l.Saver) != held {
-			t.Errorf("%s: it reads %s, want %s; segment %d is held, want %d", why, got, pattern, Pinned(l.Saver), held)
+		if got != pattern || l.Saver.Pinned() != held {
+			t.Errorf("%s: it reads %s, want %s; segment %d is held, want %d", why, got, pattern, l.Saver.Pinned(), held)
 		}
 	}
 	for _, body := range []string{"text", "@a $keep=1 ~", "text", "@b $keep=1 ~", "text", "@c $keep=1 ~"} {
 		l.fill(1, func(r *Record) { r.Body = append([]byte(body), make([]byte, 3000)...) }) // a whole segment
 	}
 	want("at first", "-r-rrr", 4)
-	Release(l.Saver, 3)
+	l.Saver.Release(3)
 	l.step()
 	want("after too early a release", "-r-rrr", 4)
-	Release(l.Saver, 4)
+	l.Saver.Release(4)
 	l.step()
 	want("after the release", "----rr", 0)
 	restored := 0
-	RestoreValues(l.Saver, func(*Record) { restored++ })
-	if restored != 2 || Pinned(l.Saver) != 4 {
-		t.Errorf("without the files of values it restores %d, and holds segment %d", restored, Pinned(l.Saver))
+	l.Saver.RestoreValues(func(*Record) { restored++ })
+	if restored != 2 || l.Saver.Pinned() != 4 {
+		t.Errorf("without the files of values it restores %d, and holds segment %d", restored, l.Saver.Pinned())
 	}
 	want("after their loss", "-r-rrr", 4)
 }
@@ -312,8 +312,8 @@ func TestASegmentThatReadersFailOnTwiceKeepsItsIndexInMemory(t *testing.T) {
 	l := newSmallLog(t)
 	l.fill(15, nil)
 	for _, filed := range []bool{true, false} {
-		Recheck(l.Saver, CatalogOf(l.Saver).Extents[0])
-		if l.step(); (len(l.indexes.files) == 1) != filed || (CatalogOf(l.Saver).Extents[0].table == nil) != filed {
+		l.Saver.Recheck(l.Saver.Catalog().Extents[0])
+		if l.step(); (len(l.indexes.files) == 1) != filed || (l.Saver.Catalog().Extents[0].table == nil) != filed {
 			t.Errorf("it has %d indexes", len(l.indexes.files))
 		}
 	}
@@ -322,11 +322,11 @@ func TestASegmentThatReadersFailOnTwiceKeepsItsIndexInMemory(t *testing.T) {
 func TestASuspectSegmentThatHasLeftIsNotReadAgain(t *testing.T) {
 	l := newSmallLog(t)
 	l.fill(100, nil)
-	first := CatalogOf(l.Saver).Extents[0]
-	Recheck(l.Saver, first)
-	SetLimit(l.Saver, 4096)
+	first := l.Saver.Catalog().Extents[0]
+	l.Saver.Recheck(first)
+	l.Saver.SetLimit(4096)
 	l.step()
-	if s := l.Status(); s.Rechecks > 0 || s.MissingSegments > 0 || slices.Contains(CatalogOf(l.Saver).Extents, first) || len(l.catalog.suspects) > 0 {
+	if s := l.Status(); s.Rechecks > 0 || s.MissingSegments > 0 || slices.Contains(l.Saver.Catalog().Extents, first) || len(l.catalog.suspects) > 0 {
 		t.Errorf("the status is %+v", s)
 	}
 }

@@ -46,7 +46,7 @@
 //
 // [OpenSaver] reads the folder. The caller then adds records. It calls [Saver.Step] after adding records, and at each deadline.
 // Step writes the new records. It also syncs them if a caller is waiting, if the segment is full, or if the last sync was at
-// least a second ago (see [SyncEvery]).
+// least a second ago (see [Saver.SyncEvery]).
 //
 // After a failed write or sync, the state of the file is unknown. The saver abandons that segment, and keeps all unsynced records
 // in memory. After [RetryInterval] it writes them to a new segment. So it never drops a record, but it may store a record twice.

@@ -43,7 +43,7 @@ func TestAStartDescribesTheDowntimeExactly(t *testing.T) {
 		l := newSmallLog(t)
 		c.put(l.files)
 		l.startAt(c.now)
-		if got := CatalogOf(l.Saver).Return; got != c.want {
+		if got := l.Saver.Catalog().Return; got != c.want {
 			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
 		}
 	}
@@ -87,7 +87,7 @@ func TestEachRestartMovesTheMessagesThatWereUnacknowledgedAtThatTime(t *testing.
 		if got := l.restored[2].Before; !got.Equal(atSecond(c.want[1])) {
 			t.Errorf("%s: a3 dates its predecessor at %v", name, got)
 		}
-		part := &CatalogOf(l.Saver).Extents[1].Parts[0]
+		part := &l.Saver.Catalog().Extents[1].Parts[0]
 		want := Run{First: 2, Last: 3, Before: nanosAt(c.want[1]), Oldest: nanosAt(c.want[1]), Newest: nanosAt(c.want[2])}
 		if !slices.Equal(part.Runs, []Run{want}) {
 			t.Errorf("%s: the runs are %+v, want %+v", name, part.Runs, want)

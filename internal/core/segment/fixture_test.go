@@ -117,7 +117,7 @@ func (l *smallLog) save(records ...*Record) {
 	l.step()
 }
 
-func (l *smallLog) firstExtent() *Extent { return CatalogOf(l.Saver).Extents[0] }
+func (l *smallLog) firstExtent() *Extent { return l.Saver.Catalog().Extents[0] }
 
 func (l *smallLog) firstIndex() *fakeFile { return l.indexes.files[indexName(l.files.names()[0])] }
 

@@ -16,7 +16,7 @@ import (
 
 // describe is all that a saver and its readers know of the segments.
 func (l *smallLog) describe() string {
-	c := CatalogOf(l.Saver)
+	c := l.Saver.Catalog()
 	text := fmt.Sprintln(c.Weight, c.Limit, c.Horizon, c.Halfway)
 	for _, s := range l.segments {
 		x := s.extent
@@ -53,7 +53,7 @@ func TestAStartLearnsTheSameFromIndexesAsFromSegments(t *testing.T) {
 		l.start()
 		byIndexes := l.describe()
 		read := firstChecked(l.segments, l.cfg.BlockBytes)
-		for i, x := range CatalogOf(l.Saver).Extents {
+		for i, x := range l.Saver.Catalog().Extents {
 			if i > 0 && x.Unread != (i < read) { // the first has no index if its end was dated back
 				t.Fatalf("segment %d of %d is unread: %t", i, len(l.segments), x.Unread)
 			}
@@ -69,12 +69,12 @@ func TestAnIndexThatTheDiskRefusesStaysInMemoryAndIsWrittenLater(t *testing.T) {
 	l := newSmallLog(t)
 	l.indexes.failAppend = errDisk
 	l.fill(15, nil)
-	if x := CatalogOf(l.Saver).Extents[0]; l.Status().IndexErrors != 1 || len(l.indexes.files) > 0 || !NewPager(l.files, l.indexes).Verify(x) {
+	if x := l.Saver.Catalog().Extents[0]; l.Status().IndexErrors != 1 || len(l.indexes.files) > 0 || !NewPager(l.files, l.indexes).Verify(x) {
 		t.Errorf("the status is %+v, with %d indexes", l.Status(), len(l.indexes.files))
 	}
 	l.indexes.failAppend = nil
 	l.fill(10, nil)
-	if x := CatalogOf(l.Saver).Extents[0]; len(l.indexes.files) != 2 || x.table != nil {
+	if x := l.Saver.Catalog().Extents[0]; len(l.indexes.files) != 2 || x.table != nil {
 		t.Errorf("%d indexes are written", len(l.indexes.files))
 	}
 }

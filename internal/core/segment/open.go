@@ -44,7 +44,7 @@ const (
 
 // OpenLog is like OpenSaver, but the Saver maintains a [Catalog], and startup reads only a few of the records. It calls restore
 // at least for the newest note record, for the newest messages with idempotency keys, and for the kept values in segments that
-// were not yet passed to [Release].
+// were not yet passed to [Saver.Release].
 func OpenLog(disk Disk, cfg LogConfig, now time.Time, rng *rand.Rand, restore func(*Record)) (*Saver, error) {
 	cfg.BlockBytes = cmp.Or(cfg.BlockBytes, defaultBlock)
 	s := &Saver{disk: disk, cfg: SaverConfig{Retain: cfg.Retain}, rng: rng, limit: cfg.Bytes}
@@ -82,7 +82,7 @@ func (s *Saver) start(now time.Time, restore func(*Record)) (*Saver, error) {
 		s.found.Segments[i].extent = nil // otherwise the extent would stay in memory after its segment is deleted
 	}
 	s.damage, s.found.NewDamage = f.damage()
-	s.retention = retention{started: now, weightFound: s.weight()}
+	s.retention = retention{started: now, weightFound: s.Weight()}
 	if s.marking.oldest == 0 {
 		s.marking.oldest = s.firstNumber()
 	}
@@ -264,7 +264,7 @@ func (s *Saver) keyRoom(i int) [keyKinds]int {
 
 // RestoreValues calls restore for the messages of every segment that has kept values and that OpenLog did not scan. Use it if
 // the files of values are damaged or missing.
-func RestoreValues(s *Saver, restore func(*Record)) {
+func (s *Saver) RestoreValues(restore func(*Record)) {
 	if s.catalog == nil {
 		return
 	}

@@ -89,7 +89,7 @@ func (l *pagedLog) start() {
 
 // release does what the files of values do, and starts again.
 func (l *pagedLog) release() {
-	Release(l.Saver, Pinned(l.Saver))
+	l.Saver.Release(l.Saver.Pinned())
 	l.step()
 	l.files.read = 0
 	l.start()
@@ -140,7 +140,7 @@ func (l *pagedLog) read(q Query, since int64) []int64 {
 			return p.times
 		}
 		if bad := pager.Page(&q, p).Bad; bad != nil {
-			Recheck(l.Saver, bad)
+			l.Saver.Recheck(bad)
 			l.step()
 		}
 	}
@@ -148,7 +148,7 @@ func (l *pagedLog) read(q Query, since int64) []int64 {
 
 func (p *pagedReader) wants(since int64) (wants []Want) {
 	parts := map[wire.Origin][]*Part{}
-	for _, x := range CatalogOf(p.log.Saver).Extents {
+	for _, x := range p.log.Saver.Catalog().Extents {
 		x.AddTo(parts)
 	}
 	p.asked = nil
@@ -250,7 +250,7 @@ func TestTheStartRestoresIDsAndTheValuesThatAreNotReleased(t *testing.T) {
 	if keys, values := lacks(); keys > 0 || values == 0 {
 		t.Errorf("after the release it lacks %d ids and %d values", keys, values)
 	}
-	RestoreValues(l.Saver, func(r *Record) { l.restored[string(r.Body)] = true })
+	l.Saver.RestoreValues(func(r *Record) { l.restored[string(r.Body)] = true })
 	if _, values := lacks(); values > 0 {
 		t.Errorf("without their files it lacks %d values", values)
 	}
@@ -292,7 +292,7 @@ func TestOldDamageCostsOnlyItsRecord(t *testing.T) {
 		file.data = bytes.ReplaceAll(file.data, []byte("one/2/250"), []byte("One/2/250"))
 	}
 	pager := NewPager(l.files, l.indexes)
-	if !slices.ContainsFunc(CatalogOf(l.Saver).Extents, func(x *Extent) bool { return !pager.Verify(x) }) {
+	if !slices.ContainsFunc(l.Saver.Catalog().Extents, func(x *Extent) bool { return !pager.Verify(x) }) {
 		t.Error("Verify finds nothing")
 	}
 	l.wantInOrder(l.read(Query{}, math.MinInt64), pagedOrigins*pagedEach-1)
@@ -322,7 +322,7 @@ func TestMessagesThatAreCopiedStayInTheCatalog(t *testing.T) {
 		}
 		r.commit(1, 0)
 		parts := map[wire.Origin][]*Part{}
-		for _, x := range CatalogOf(s).Extents {
+		for _, x := range s.Catalog().Extents {
 			x.AddTo(parts)
 		}
 		if len(parts) > 0 && !(Stock{}).Update(parts[savedOrigin], nil, math.MinInt64).Has(newest) {

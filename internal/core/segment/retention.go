@@ -178,8 +178,8 @@ func (s *Saver) expiry() time.Time {
 	return s.retention.started.Add(s.cfg.Retain)
 }
 
-// weight returns how many bytes all segments count toward the size limit.
-func (s *Saver) weight() (sum int64) {
+// Weight returns how many bytes all segments count toward the size limit, except those that are scheduled for deletion.
+func (s *Saver) Weight() (sum int64) {
 	for i := range s.segments {
 		sum += max(s.segments[i].weight, s.leastWeight())
 	}

@@ -169,7 +169,7 @@ func (s *Saver) leastWeight() int64 { return s.scaled(blockSize) }
 // SyncEvery sets how long messages may stay in memory unsynced, if no caller is waiting for them and the saver is not full. The
 // saver then delays the write too, not only the sync. While a file grows, the file system commits its journal every few
 // seconds, which would double the flash wear.
-func SyncEvery(s *Saver, interval time.Duration) { s.syncEvery = interval }
+func (s *Saver) SyncEvery(interval time.Duration) { s.syncEvery = interval }
 
 // interval returns the time from one sync to the next. That is the interval set by SyncEvery, except in three cases that use
 // the shorter syncInterval. A note record is pending, from which readers learn of losses after a crash. Or a new segment is

@@ -8,16 +8,13 @@ import (
 )
 
 // A peer has two savers: one for the message log, and one for the files of kept (retained) values. The log's saver does not
-// delete a segment that contains a value until [Release] says that the value is saved elsewhere. The saver for values has no
-// retention limit. It deletes segments only when [Supersede] tells it to.
-//
-// This file has functions instead of methods, because package journal exports the type Saver, and methods would become public
-// API.
+// delete a segment that contains a value until [Saver.Release] says that the value is saved elsewhere. The saver for values has no
+// retention limit. It deletes segments only when [Saver.Supersede] tells it to.
 
 // seriesSegment is the size of a segment of a saver without a retention limit.
 const seriesSegment = 1 << 20
 
-// OpenSeries is like OpenSaver, but the saver keeps all records until [Supersede] is called.
+// OpenSeries is like OpenSaver, but the saver keeps all records until [Saver.Supersede] is called.
 func OpenSeries(disk Disk, now time.Time, rng *rand.Rand, restore func(*Record)) (*Saver, error) {
 	s, err := OpenSaver(disk, SaverConfig{Retain: century, RetainBytes: segmentShare * seriesSegment}, now, rng, restore)
 	if err == nil {
@@ -28,7 +25,7 @@ func OpenSeries(disk Disk, now time.Time, rng *rand.Rand, restore func(*Record))
 
 // BeginNext closes the open segment, and returns the number of the segment that the next record will start. All records must be
 // synced.
-func BeginNext(s *Saver) uint64 {
+func (s *Saver) BeginNext() uint64 {
 	if len(s.pending) > 0 {
 		panic("segment: a segment ends while records are not synced")
 	}
@@ -37,7 +34,7 @@ func BeginNext(s *Saver) uint64 {
 }
 
 // Lost reports whether something other than the saver has deleted a segment numbered from or higher.
-func Lost(s *Saver, from uint64) bool {
+func (s *Saver) Lost(from uint64) bool {
 	files, err := s.disk.List()
 	if err != nil {
 		return false // the next write will report the problem
@@ -50,18 +47,15 @@ func Lost(s *Saver, from uint64) bool {
 }
 
 // Supersede lets a saver from [OpenSeries] delete the segments whose numbers are less than number.
-func Supersede(s *Saver, number uint64) { s.retention.supersededBelow = number }
+func (s *Saver) Supersede(number uint64) { s.retention.supersededBelow = number }
 
-// Weight returns the approximate size in bytes of all segments, except those that are scheduled for deletion.
-func Weight(s *Saver) int64 { return s.weight() }
-
-// PinValues stops the saver from deleting a segment that contains a kept (retained) value, until [Release] has been called for
+// PinValues stops the saver from deleting a segment that contains a kept (retained) value, until [Saver.Release] has been called for
 // that segment. Call it before the first Step.
-func PinValues(s *Saver) { s.retention.keepsUntilRelease = true }
+func (s *Saver) PinValues() { s.retention.keepsUntilRelease = true }
 
 // Pinned returns the number of the last segment whose kept values must now be saved elsewhere, or 0 if there is none. The caller
-// should save them, and then pass the number to [Release].
-func Pinned(s *Saver) (number uint64) {
+// should save them, and then pass the number to [Saver.Release].
+func (s *Saver) Pinned() (number uint64) {
 	for i := range s.retention.retired {
 		if segment := &s.retention.retired[i]; s.retention.awaitsRelease(segment) {
 			number = segment.id.number
@@ -74,7 +68,7 @@ func Pinned(s *Saver) (number uint64) {
 }
 
 // Release tells the saver that the kept values in the segments up to number have been saved elsewhere.
-func Release(s *Saver, number uint64) { s.retention.released = max(s.retention.released, number) }
+func (s *Saver) Release(number uint64) { s.retention.released = max(s.retention.released, number) }
 
 // awaitsRelease reports whether the segment s must not be deleted yet, because it contains kept values and Release has not been
 // called for it.

@@ -17,22 +17,22 @@ func TestASeriesKeepsItsSegmentsUntilTheyAreSuperseded(t *testing.T) {
 	s.limit = 1 // no budget counts
 	var numbers []uint64
 	for seq := range uint64(5) {
-		numbers = append(numbers, BeginNext(s))
+		numbers = append(numbers, s.BeginNext())
 		r.commit(seq+1, seq+1)
 	}
 	r.wait(century + savedWeek)
-	if len(disk.names()) != 5 || Weight(s) != 5*blockSize || !r.Deadline().IsZero() {
-		t.Fatalf("%v weigh %d, and the deadline is %v", disk.names(), Weight(s), r.Deadline())
+	if len(disk.names()) != 5 || s.Weight() != 5*blockSize || !r.Deadline().IsZero() {
+		t.Fatalf("%v weigh %d, and the deadline is %v", disk.names(), s.Weight(), r.Deadline())
 	}
-	Supersede(s, numbers[2])
+	s.Supersede(numbers[2])
 	_ = r.Step(r.now, false) // the files tell
 	r.wait(time.Minute)
 	names := disk.names()
-	if len(names) != 3 || Lost(s, 0) {
+	if len(names) != 3 || s.Lost(0) {
 		t.Fatalf("%v are left", names)
 	}
 	delete(disk.files, names[1])
-	if !Lost(s, numbers[3]) || Lost(s, numbers[4]) {
+	if !s.Lost(numbers[3]) || s.Lost(numbers[4]) {
 		t.Error("the loss of a segment is not told exactly")
 	}
 }
@@ -40,7 +40,7 @@ func TestASeriesKeepsItsSegmentsUntilTheyAreSuperseded(t *testing.T) {
 func TestASegmentWithAValueStaysUntilItIsReleased(t *testing.T) {
 	disk := newFakeDisk()
 	r := startSaver(t, disk, savedDay)
-	PinValues(r.Saver)
+	r.Saver.PinValues()
 	for i, body := range []string{"@a $keep=1 ~ on", "@a ~ $keep=1", "@b $keep=2 ~ on", "a $keep=1 ~", ""} {
 		record := savedMessage(uint64(i+1), r.now)
 		record.Body = []byte(body)
@@ -49,17 +49,17 @@ func TestASegmentWithAValueStaysUntilItIsReleased(t *testing.T) {
 		r.wait(24 * time.Hour)
 	}
 	all := disk.names()
-	if Pinned(r.Saver) != 0 {
-		t.Errorf("segment %d is held before it expires", Pinned(r.Saver))
+	if r.Saver.Pinned() != 0 {
+		t.Errorf("segment %d is held before it expires", r.Saver.Pinned())
 	}
 	for _, step := range []struct {
 		release, held uint64
 		left          []string
 	}{{0, 3, []string{all[0], all[2]}}, {1, 3, all[2:3]}, {3, 0, nil}} {
-		Release(r.Saver, step.release)
+		r.Saver.Release(step.release)
 		r.wait(savedWeek)
-		if !slices.Equal(disk.names(), step.left) || Pinned(r.Saver) != step.held || r.Status().Segments != len(step.left) {
-			t.Errorf("after the release of %d, %v are left, and %d is held", step.release, disk.names(), Pinned(r.Saver))
+		if !slices.Equal(disk.names(), step.left) || r.Saver.Pinned() != step.held || r.Status().Segments != len(step.left) {
+			t.Errorf("after the release of %d, %v are left, and %d is held", step.release, disk.names(), r.Saver.Pinned())
 		}
 	}
 }

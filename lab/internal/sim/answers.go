@@ -24,9 +24,9 @@ func (a peerAnswers) log() *journal.Log { return a.host.mesh.Log() }
 func (a peerAnswers) Status() mesh.Status       { return a.host.Status() }
 func (a peerAnswers) Check() error              { return a.host.mesh.Check() }
 func (a peerAnswers) Tokens() []presence.Token  { return a.host.attendance.Tokens() }
-func (a peerAnswers) Catalog() *files.Catalog   { return files.CatalogOf(a.host.storage.saving.saver) }
-func (a peerAnswers) Missed() uint64            { return a.host.deliveries.Missed }
-func (a peerAnswers) Gaps() uint64              { return a.host.deliveries.Gaps }
+func (a peerAnswers) Catalog() *files.Catalog   { return a.host.storage.saving.saver.Catalog() }
+func (a peerAnswers) Missed() uint64            { return a.host.deliveries.Missed() }
+func (a peerAnswers) Gaps() uint64              { return a.host.deliveries.Gaps() }
 func (a peerAnswers) Limits() map[string]uint64 { return a.log().Limits() }
 
 func (a peerAnswers) Connection(conn wire.Conn) (judge.Connection, bool) {

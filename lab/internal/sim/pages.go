@@ -34,7 +34,7 @@ func (st *hostStorage) openSaver(saved *journal.Saved, take func(*files.Record))
 		h.disk.indexes = &disk{rng: rand.New(rand.NewPCG(h.w.cfg.Seed, 0x696e6478<<32|uint64(h.Number)))}
 	}
 	h.w.Armed.Note("paged", false)
-	catalog := func() *files.Catalog { return files.CatalogOf(saver) }
+	catalog := func() *files.Catalog { return saver.Catalog() }
 	saved.InFiles(tailBytes, catalog)
 	cfg := files.LogConfig{
 		Retain: h.retain(), Bytes: int64(h.retainBytes()), Indexes: h.disk.indexes, Keys: outbox.KeyLimits(),
@@ -72,7 +72,7 @@ func (st *hostStorage) endFetch(f *journal.Fetch) {
 	h.w.Armed.Note("indexed", f.Idle())
 	f.Run(s.pager)
 	if bad := h.mesh.Log().Fetched(f); bad != nil {
-		files.Recheck(s.saver, bad)
+		s.saver.Recheck(bad)
 	}
 	h.perform()
 }
@@ -93,7 +93,7 @@ func (st *hostStorage) hurryFetch() bool {
 func (st *hostStorage) takeCatalog() bool {
 	s := st.saving
 	before := s.catalog
-	s.catalog = files.CatalogOf(s.saver)
+	s.catalog = s.saver.Catalog()
 	st.host.mesh.Stored(st.host.local(), s.catalog)
 	return s.catalog != before
 }

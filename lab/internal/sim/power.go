@@ -97,7 +97,7 @@ func (st *hostStorage) restore(keys *outbox.Keys) {
 	if err != nil {
 		panic(fmt.Sprintf("%s cannot open its folder: %v", h.Name, err))
 	}
-	files.SyncEvery(saver, h.w.cfg.SyncEvery)
+	saver.SyncEvery(h.w.cfg.SyncEvery)
 	contents := saver.Found()
 	if _, missing := contents.Damage(); missing > 0 && !h.disk.erased {
 		panic(fmt.Sprintf("%s misses %d segments, and none was erased", h.Name, missing))
@@ -145,7 +145,7 @@ func (st *hostStorage) save() {
 	}
 	st.saveValues()
 	if audit := &h.mesh.Log().Saving().Audit; audit.Due() {
-		audit.Note(audit.Wanted, files.Audit(s.saver, 0))
+		audit.Note(audit.Wanted, s.saver.Audit(0))
 	}
 	fed := st.feed()
 	st.setBrake()

@@ -22,7 +22,7 @@ func (st *hostStorage) restoreValues(log *files.Saver, saved *journal.Saved) *va
 	if err != nil {
 		panic(fmt.Sprintf("%s cannot open its files of values: %v", h.Name, err))
 	}
-	journal.RecoverValues(saved, values)
+	saved.RecoverValues(values)
 	return values
 }
 

@@ -31,7 +31,7 @@ func Open(disk segment.Disk, log *segment.Saver, now time.Time, rng *rand.Rand, 
 	if err != nil {
 		return nil, err
 	}
-	segment.PinValues(log)
+	log.PinValues()
 	found := saver.Found()
 	bytes, missing := found.Damage()
 	return &Files{saver: saver, log: log, damaged: bytes > 0 || missing > 0}, nil
@@ -45,7 +45,7 @@ func (f *Files) Status() segment.SaverStatus { return f.saver.Status() }
 
 // Demand returns what the Feeder needs to know to build the next batch.
 func (f *Files) Demand() Demand {
-	return Demand{Pinned: segment.Pinned(f.log), Weight: segment.Weight(f.saver), Damaged: f.damaged, Lost: f.lost}
+	return Demand{Pinned: f.log.Pinned(), Weight: f.saver.Weight(), Damaged: f.damaged, Lost: f.lost}
 }
 
 // Takes reports whether Add may be called. It is false while the saver's buffer is full. It is also false after a batch for
@@ -55,7 +55,7 @@ func (f *Files) Takes() bool { return !f.ended && !f.saver.Full() }
 // Add queues a batch for writing. The caller must then call Step.
 func (f *Files) Add(b *Batch) {
 	if b.rewrites {
-		f.rewriteIn = segment.BeginNext(f.saver)
+		f.rewriteIn = f.saver.BeginNext()
 		f.rewriting = true
 		f.lost = false
 		f.damaged = false
@@ -77,21 +77,21 @@ func (f *Files) Step(now, wall time.Time) error {
 		return err
 	}
 	f.ended = false
-	f.lost = segment.Lost(f.saver, f.rewriteIn)
+	f.lost = f.saver.Lost(f.rewriteIn)
 	if f.lost {
 		return err
 	}
-	segment.Release(f.log, f.releases)
+	f.log.Release(f.releases)
 	if !f.rewriting {
 		return err
 	}
 	f.rewriting = false
-	segment.Supersede(f.saver, f.rewriteIn)
+	f.saver.Supersede(f.rewriteIn)
 	return f.saver.Step(now, false)
 }
 
 // Audit returns an error if a file that contains current values was deleted or truncated.
-func (f *Files) Audit() error { return segment.Audit(f.saver, f.rewriteIn) }
+func (f *Files) Audit() error { return f.saver.Audit(f.rewriteIn) }
 
 // Deadline is when Step must be called next. The zero time means never.
 func (f *Files) Deadline() time.Time { return f.saver.Deadline() }
@@ -103,6 +103,6 @@ func (f *Files) Stop() { f.saver.Stop() }
 // are damaged or missing.
 func (f *Files) Recover(restore func(*segment.Record)) {
 	if f.damaged || len(f.Found().Segments) == 0 {
-		segment.RestoreValues(f.log, restore)
+		f.log.RestoreValues(restore)
 	}
 }

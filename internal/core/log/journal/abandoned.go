@@ -24,7 +24,7 @@ func (g *Log) Abandon(o *Origin, seq uint64) {
 // IsAbandoned reports whether the peer has deleted or given up the messages in hole h of o, in this
 // run or an earlier one. Readers then do not wait for a switched-off machine that might have them.
 // Messages that a damaged disk has lost never count as abandoned.
-func IsAbandoned(o *Origin, h *Hole) bool { return h.High <= o.abandoned.upto && !h.Damage }
+func (o *Origin) IsAbandoned(h *Hole) bool { return h.High <= o.abandoned.upto && !h.Damage }
 
 // abandon records that the peer no longer waits for the missing range of o that ends at seq. It
 // reports whether the number that is saved to disk has changed.
@@ -65,6 +65,6 @@ func (o *Origin) restoreAbandoned(upto uint64) {
 	o.abandoned.upto = upto
 	o.abandon(upto)
 	for h := range o.Awaited {
-		h.GivenUp = IsAbandoned(o, h)
+		h.GivenUp = o.IsAbandoned(h)
 	}
 }

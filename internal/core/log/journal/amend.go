@@ -27,17 +27,17 @@ type recall struct {
 // Recall makes r get what [Log.AppendValues] would append, once it has reached the end of the log.
 // Read returns those values in pages, and r is not at the end until it has returned all. A nil
 // function cancels that.
-func Recall(r *Reader, has func(values.Stamp) bool) {
+func (r *Reader) Recall(has func(values.Stamp) bool) {
 	r.selection.recall = nil
 	if has != nil {
 		r.selection.recall = &recall{has: has}
 		r.selection.atEnd = false
-		Wake(r)
+		r.Wake()
 	}
 }
 
-// SeenBy returns the record of the values that r has received.
-func SeenBy(r *Reader) *values.Seen { return &r.selection.seen }
+// Seen returns the record of the values that r has received.
+func (r *Reader) Seen() *values.Seen { return &r.selection.seen }
 
 // recall appends the next values that r gets because of Recall, until the length of list is most.
 func (pr *presenter) recall(r *Reader, list []Message, most int) []Message {

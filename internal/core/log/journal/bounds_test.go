@@ -44,7 +44,7 @@ func TestAReadByTimeEndsWhenNoMoreCanComeAndSaysWhatItLacks(t *testing.T) {
 			c.then(p, &r)
 		}
 		p.wait(time.Second)
-		if first, second := p.Ended(&r), p.Ended(&r); first || second || len(asked) != 1 || asked[0].Until != 61*time.Second || asked[0].AsOf != 61*time.Second || asked[0].Since != r.Since {
+		if first, second := p.Ended(&r), p.Ended(&r); first || second || len(asked) != 1 || asked[0].Until != 61*time.Second || asked[0].AsOf != 61*time.Second || asked[0].Since != r.Since() {
 			t.Errorf("%s: before it has read, it asks %v", name, asked)
 		}
 		p.Read(&r, nil, math.MaxInt)

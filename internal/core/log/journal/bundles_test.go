@@ -157,8 +157,8 @@ func TestAFoldedPositionGetsAnOldMessageThatArrivesLateAndNothingTwice(t *testin
 	}
 	s.receive(run("b", 1), "from the till", sold)
 	c := s.resume(text)
-	if count, late := c.readAll(); count != 1 || late != 0 || c.reader.Gaps > 0 {
-		t.Errorf("the reader gets %d messages, of which %d are late, and %d gaps", count, late, c.reader.Gaps)
+	if count, late := c.readAll(); count != 1 || late != 0 || c.reader.Gaps() > 0 {
+		t.Errorf("the reader gets %d messages, of which %d are late, and %d gaps", count, late, c.reader.Gaps())
 	}
 	saved, _ := ParsePosition(text) // It was parsed above.
 	peek := s.Peek(&saved)
@@ -282,8 +282,8 @@ func TestAFullPositionRepeatsAndNeverSkips(t *testing.T) {
 	s.receive(run("b", 1), "from the till", sold)
 	again := s.resume(text)
 	want := count - position.MaxPublishers + 1
-	if got, late := again.readAll(); got != want || late != want || again.reader.Gaps > 0 || !again.position.Has(run("b", 1)) {
-		t.Errorf("the reader gets %d messages, of which %d are late, and %d gaps; want %d", got, late, again.reader.Gaps, want)
+	if got, late := again.readAll(); got != want || late != want || again.reader.Gaps() > 0 || !again.position.Has(run("b", 1)) {
+		t.Errorf("the reader gets %d messages, of which %d are late, and %d gaps; want %d", got, late, again.reader.Gaps(), want)
 	}
 
 	// Only the text was full. Once there are bundles, the first reader's position is exact again.

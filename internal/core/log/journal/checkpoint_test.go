@@ -166,7 +166,7 @@ func TestAReaderFreesTheMarksThatItsPositionHasApplied(t *testing.T) {
 	c.want("")
 	c.reader.Checkpoint()
 	for range 2 {
-		if Applied(&c.reader, applied); len(c.reader.tracking.passed) != 1 {
+		if c.reader.Applied(applied); len(c.reader.tracking.passed) != 1 {
 			t.Errorf("it holds the marks %v", c.reader.tracking.passed)
 		}
 	}

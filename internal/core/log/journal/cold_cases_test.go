@@ -56,8 +56,8 @@ func TestOlderMessagesInMemoryDoNotCountAsMissed(t *testing.T) {
 	peer.Settle()
 	r := peer.HistorySince(true, firstStart.Add(5*time.Second))
 	wantTexts(t, peer.ReadAll(&r), "p0#5")
-	if r.Missed != 1 {
-		t.Errorf("%d messages are missed, want 1", r.Missed)
+	if r.Missed() != 1 {
+		t.Errorf("%d messages are missed, want 1", r.Missed())
 	}
 }
 

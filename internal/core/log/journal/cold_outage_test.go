@@ -50,8 +50,8 @@ func TestAReadByTimeAfterAnOutageGetsItsMessagesAndReadsNoEarlierOnes(t *testing
 					pages++
 				}
 				wantTexts(t, append(got, peer.ReadAll(&r)...), want...)
-				if pages > 1 || r.Missed > 0 || r.Gaps > 0 {
-					t.Errorf("the first message takes %d pages, with %d missed messages and %d gaps", pages, r.Missed, r.Gaps)
+				if pages > 1 || r.Missed() > 0 || r.Gaps() > 0 {
+					t.Errorf("the first message takes %d pages, with %d missed messages and %d gaps", pages, r.Missed(), r.Gaps())
 				}
 			})
 		}

@@ -45,12 +45,12 @@ func (o *Origin) estimatedPublished() time.Duration { return o.Published - o.las
 
 // LastHeld returns how much later the date of the last message of o is than its estimated
 // publication time.
-func LastHeld(o *Origin) time.Duration { return o.lastHeld }
+func (o *Origin) LastHeld() time.Duration { return o.lastHeld }
 
 // HasUnknownAge reports whether message e of o may be much older than its date says. That is so if
 // it was in the data folder when the peer started with a wall clock that had gone back, as on a
 // machine without a clock battery. The peer cannot measure such a downtime, and counts it as zero.
-func HasUnknownAge(o *Origin, e *Entry) bool { return e.Seq <= o.undated }
+func (o *Origin) HasUnknownAge(e *Entry) bool { return e.Seq <= o.undated }
 
 // Unshared returns the time up to which neighbors have acknowledged the messages that entered the
 // mesh at this peer. Any such message with this timestamp or a later one may exist only at this

@@ -41,8 +41,8 @@ func TestAReaderDoesNotGetWhatAHoldMovesBeyondItsStart(t *testing.T) {
 			}
 			peer.Wait(time.Minute)
 			resumed := peer.Resume(peer.Now(), &saved, true)
-			if list := peer.ReadAll(&resumed); len(list) != 1 || list[0].Name != "p5" || !list[0].Late || resumed.Gaps > 0 {
-				t.Errorf("it has %d gaps, and reads %+v", resumed.Gaps, list)
+			if list := peer.ReadAll(&resumed); len(list) != 1 || list[0].Name != "p5" || !list[0].Late || resumed.Gaps() > 0 {
+				t.Errorf("it has %d gaps, and reads %+v", resumed.Gaps(), list)
 			}
 		})
 	}

@@ -31,7 +31,7 @@ func (pr *presenter) awaitsMessage(r *Reader, v *values.Value) bool {
 	o := pr.store.origins.byPublisher[Publisher(v.Origin)]
 	if o == nil {
 		facts := r.loss.ExpectFacts(loss.Available, v.Published)
-		facts.Since = r.Since
+		facts.Since = r.Since()
 		return loss.Expects(&facts)
 	}
 	return r.owed(r.upTo(o), v.Published+o.lastHeld)
@@ -61,7 +61,7 @@ func (g *Log) BeginWith(r *Reader, current []Message) {
 // ContinueWith is like [Log.BeginWith] for a later page of a [ValueList], when r already has the
 // filters. It returns the page without the early values whose earlier updates r has begun to read,
 // because r gets those values behind the updates.
-func ContinueWith(g *Log, r *Reader, page []Message) []Message {
+func (g *Log) ContinueWith(r *Reader, page []Message) []Message {
 	table := g.values.table
 	return slices.DeleteFunc(page, func(m Message) bool {
 		v := table.Get(m.Topic)

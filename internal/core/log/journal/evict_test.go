@@ -46,19 +46,19 @@ func (p *peer) backfill(c *cursor, id wire.Origin, count uint64) (read int) {
 
 func TestAWaitingReaderGetsHistoryThatIsOlderThanAFullLog(t *testing.T) {
 	p, c := fullPeer(t)
-	if read := p.backfill(c, run("b", 1), 1000); read != 1000 || c.reader.Missed > 0 || len(p.Limits()) > 0 {
-		t.Errorf("the reader gets %d of 1000, and has missed %d; the limits are %v", read, c.reader.Missed, p.Limits())
+	if read := p.backfill(c, run("b", 1), 1000); read != 1000 || c.reader.Missed() > 0 || len(p.Limits()) > 0 {
+		t.Errorf("the reader gets %d of 1000, and has missed %d; the limits are %v", read, c.reader.Missed(), p.Limits())
 	}
 }
 
 func TestHistoryWithoutRoomIsCounted(t *testing.T) {
 	p, c := fullPeer(t)
 	read := p.backfill(c, run("b", 1), 5000)
-	if read < 1000 || uint64(read)+c.reader.Missed != 5000 || p.Limits()[limitNoRoom] == 0 {
-		t.Errorf("the reader gets %d of 5000, and has missed %d; the limits are %v", read, c.reader.Missed, p.Limits())
+	if read < 1000 || uint64(read)+c.reader.Missed() != 5000 || p.Limits()[limitNoRoom] == 0 {
+		t.Errorf("the reader gets %d of 5000, and has missed %d; the limits are %v", read, c.reader.Missed(), p.Limits())
 	}
-	if _, newest := p.At(p.origin(run("a", 1)).Last); newest == nil || p.Bytes > p.Limit {
-		t.Errorf("the log has %d bytes, and its newest message is %v", p.Bytes, newest)
+	if _, newest := p.At(p.origin(run("a", 1)).Last); newest == nil || p.Bytes() > p.Limit {
+		t.Errorf("the log has %d bytes, and its newest message is %v", p.Bytes(), newest)
 	}
 }
 
@@ -118,8 +118,8 @@ func TestACatchUpAmongNewMessagesPushesOutFewNewerOnes(t *testing.T) {
 		c.read(math.MaxInt)
 	}
 	first, _ = p.KeptFrom(live, 1)
-	if left := before - min(first, before); left < kept*2/3 || c.reader.Missed > 0 {
-		t.Errorf("%d of %d newer messages are left, and the reader has missed %d", left, kept, c.reader.Missed)
+	if left := before - min(first, before); left < kept*2/3 || c.reader.Missed() > 0 {
+		t.Errorf("%d of %d newer messages are left, and the reader has missed %d", left, kept, c.reader.Missed())
 	}
 }
 

@@ -19,7 +19,7 @@ type fileCursor struct {
 }
 
 // ReadsFiles reports whether r is reading from the data folder, and so may hold a page.
-func ReadsFiles(r *Reader) bool { return r.files.active }
+func (r *Reader) ReadsFiles() bool { return r.files.active }
 
 // request queues the disk read f. If f asks for no messages, the cursor becomes inactive.
 func (c *fileCursor) request(fs *fileStore, f *Fetch, oldestInMemory time.Duration) {

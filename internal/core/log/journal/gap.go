@@ -38,20 +38,19 @@ const (
 // be read.
 func (r *Reader) FlagGap() {
 	r.loss.Flag(loss.Damaged)
-	r.export()
 }
 
-// ProvenGaps returns how many of r.Gaps are known losses. The others are only possible losses.
-func ProvenGaps(r *Reader) uint64 { return r.loss.ProvenGaps() }
+// Missed returns how many messages r expected and did not get, because they are no longer kept.
+func (r *Reader) Missed() uint64 { return r.loss.Missed }
 
-// export copies the loss counters from r.loss to the exported fields of r. Every exported function
-// that may change the counters must call export before it returns.
-func (r *Reader) export() {
-	r.Missed = r.loss.Missed
-	r.Gaps = r.loss.Gaps
-	r.Cause = GapCause(r.loss.Cause)
-	r.Since = r.loss.Since
-}
+// Gaps returns how often r has learned that an unknown number of messages may be gone.
+func (r *Reader) Gaps() uint64 { return r.loss.Gaps }
+
+// Cause returns the cause of the last gap.
+func (r *Reader) Cause() GapCause { return GapCause(r.loss.Cause) }
+
+// ProvenGaps returns how many of the gaps are known losses. The others are only possible losses.
+func (r *Reader) ProvenGaps() uint64 { return r.loss.ProvenGaps() }
 
 // readerView adapts a Reader to the interface through which its loss.Cursor calls back.
 type readerView Reader

@@ -241,8 +241,8 @@ func TestGapOutlivesAShortRun(t *testing.T) {
 		again := second.resume(position)
 		second.wait(newsFor)
 		again.want("")
-		if again.reader.Gaps != 1 || again.reader.Cause != GapUnknown {
-			t.Errorf("%d gaps, for the cause %q", again.reader.Gaps, again.reader.Cause)
+		if again.reader.Gaps() != 1 || again.reader.Cause() != GapUnknown {
+			t.Errorf("%d gaps, for the cause %q", again.reader.Gaps(), again.reader.Cause())
 		}
 	}
 }
@@ -262,8 +262,8 @@ func TestCrowdedPosition(t *testing.T) {
 		c.read(read)
 		again := p.resume(asCrowded(t, c.save()))
 		got := strings.Count(again.read(count), "hello")
-		if again.reader.Gaps != test.gaps || got > count-read || got < count-read && test.gaps == 0 {
-			t.Errorf("%v apart: %d of the %d unread messages, and %d gaps", test.apart, got, count-read, again.reader.Gaps)
+		if again.reader.Gaps() != test.gaps || got > count-read || got < count-read && test.gaps == 0 {
+			t.Errorf("%v apart: %d of the %d unread messages, and %d gaps", test.apart, got, count-read, again.reader.Gaps())
 		}
 
 		c.read(count)
@@ -363,15 +363,15 @@ func TestAnnouncedMessagesThatNeverCome(t *testing.T) {
 	heir.learnFrom(p)
 	moved := heir.resume(position)
 	c.want("")
-	if c.reader.Missed > 0 {
+	if c.reader.Missed() > 0 {
 		t.Fatal("the messages are given up while they may come")
 	}
 	p.wait(testRetain)
 	heir.wait(0)
 	for _, c := range []*cursor{c, moved} {
 		c.want("")
-		if c.reader.Missed != 3 {
-			t.Errorf("the reader has missed %d, want 3", c.reader.Missed)
+		if c.reader.Missed() != 3 {
+			t.Errorf("the reader has missed %d, want 3", c.reader.Missed())
 		}
 	}
 

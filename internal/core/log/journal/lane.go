@@ -52,7 +52,7 @@ func (r *Reader) TransientMissed() uint64 {
 	if r.lane == nil {
 		return 0
 	}
-	return r.lane.Missed
+	return r.lane.Missed()
 }
 
 // TimeLeft returns the time until a message with a TTL expires. now must be by the clock of the
@@ -98,7 +98,7 @@ func (d *reading) readLane(r *Reader, list []Message, room int) (_ []Message, at
 	}
 	first := len(list)
 	r.lane.selection.seen = r.selection.seen
-	Economize(r.lane, r.routing.limit)
+	r.lane.Economize(r.routing.limit)
 	r.lane.selection.revision = r.selection.revision
 	list, atEnd = d.lane.readLog(r.lane, list, first+min(max(room, 0), math.MaxInt-first))
 	r.selection.seen = r.lane.selection.seen

@@ -56,8 +56,8 @@ func TestTransientMessagesComeInTurnAndMoveNoPosition(t *testing.T) {
 	if len(list) != 1 || !list[0].Transient || list[0].TransientMissed != 1 || list[0].Missed != 0 || list[0].Published.Sub(p.wall()) != time.Minute {
 		t.Errorf("after a loss it gets %+v", list)
 	}
-	if early.reader.TransientMissed() != 1 || early.reader.Missed != 0 || without.reader.TransientMissed() != 0 {
-		t.Errorf("it has missed %d transient messages, and %d others", early.reader.TransientMissed(), early.reader.Missed)
+	if early.reader.TransientMissed() != 1 || early.reader.Missed() != 0 || without.reader.TransientMissed() != 0 {
+		t.Errorf("it has missed %d transient messages, and %d others", early.reader.TransientMissed(), early.reader.Missed())
 	}
 }
 

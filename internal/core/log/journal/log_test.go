@@ -32,12 +32,12 @@ func TestLogIsBounded(t *testing.T) {
 	var places []Place
 	for seq := uint64(1); seq <= 200; seq++ {
 		places = append(places, put(&g, seq, time.Duration(seq), time.Duration(seq)))
-		if g.Bytes > g.Limit {
-			t.Fatalf("%d bytes are kept of %d", g.Bytes, g.Limit)
+		if g.Bytes() > g.Limit {
+			t.Fatalf("%d bytes are kept of %d", g.Bytes(), g.Limit)
 		}
 	}
 	list := numbers(&g)
-	if len(list) != g.Messages || len(list) < 40 || list[0] != 201-uint64(len(list)) || list[len(list)-1] != 200 {
+	if len(list) != g.Messages() || len(list) < 40 || list[0] != 201-uint64(len(list)) || list[len(list)-1] != 200 {
 		t.Fatalf("the newest are not kept: %d", list)
 	}
 	for i, p := range places {
@@ -92,7 +92,7 @@ func TestLogGrowsAtBothEnds(t *testing.T) {
 			}
 			backward = append(backward, e.Seq)
 		}
-		if slices.Reverse(backward); !slices.IsSorted(forward) || len(forward) != g.Messages || !slices.Equal(forward, backward) {
+		if slices.Reverse(backward); !slices.IsSorted(forward) || len(forward) != g.Messages() || !slices.Equal(forward, backward) {
 			t.Fatalf("forward %d\nbackward %d", forward, backward)
 		}
 		for seq, p := range at {
@@ -101,8 +101,8 @@ func TestLogGrowsAtBothEnds(t *testing.T) {
 			}
 		}
 	}
-	if err := g.Check(0, time.Hour, 0); err != nil || g.Bytes < g.Limit/2 {
-		t.Errorf("%d bytes are kept: %v", g.Bytes, err)
+	if err := g.Check(0, time.Hour, 0); err != nil || g.Bytes() < g.Limit/2 {
+		t.Errorf("%d bytes are kept: %v", g.Bytes(), err)
 	}
 }
 
@@ -113,12 +113,12 @@ func TestLogExpires(t *testing.T) {
 		put(&g, uint64(m+1), at, at)
 	}
 	g.Expire(10 * time.Minute)
-	if list := numbers(&g); fmt.Sprint(list) != "[11 12 13 14 15 16 17 18 19 20]" || g.Messages != 10 {
+	if list := numbers(&g); fmt.Sprint(list) != "[11 12 13 14 15 16 17 18 19 20]" || g.Messages() != 10 {
 		t.Fatalf("got %d", list)
 	}
 	g.Expire(time.Hour)
-	if g.Messages != 0 || g.Bytes != 0 || numbers(&g) != nil {
-		t.Fatalf("%d messages of %d bytes are left", g.Messages, g.Bytes)
+	if g.Messages() != 0 || g.Bytes() != 0 || numbers(&g) != nil {
+		t.Fatalf("%d messages of %d bytes are left", g.Messages(), g.Bytes())
 	}
 	put(&g, 99, time.Hour, time.Hour)
 	if list := numbers(&g); len(list) != 1 {

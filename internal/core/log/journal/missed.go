@@ -56,7 +56,7 @@ func (r *Reader) miss(m *readUpTo, seq uint64, published time.Duration) {
 // skipBeforeStart moves r past the messages of m.origin that are known to be older than its start,
 // so that they do not count as missed. On disk it considers only the messages up to last.
 func (r *Reader) skipBeforeStart(m *readUpTo, last uint64) {
-	if r.Since >= 0 {
+	if r.Since() >= 0 {
 		m.seq = max(m.seq, m.origin.Early)
 	}
 	for _, run := range m.origin.stock.From(m.seq + 1) {

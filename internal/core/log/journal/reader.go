@@ -11,11 +11,7 @@ import (
 // Reader is a cursor for somebody on this machine who reads what is delivered here. It may be as slow as the log is long.
 // It gets each message that it is owed once, and those of an origin in order.
 type Reader struct {
-	Own    bool          // read what is published here, too
-	Missed uint64        // messages that it is owed and did not get, since they are no longer kept
-	Gaps   uint64        // how often it has learned that messages may be gone, and not how many
-	Cause  GapCause      // the cause of the last gap
-	Since  time.Duration // of a publisher of which it has read nothing, it is owed what was published since then
+	Own bool // read what is published here, too
 
 	started  time.Time   // what the log's times count from
 	progress []readUpTo  // how far it has read each origin, by Origin.Slot
@@ -49,6 +45,9 @@ type readUpTo struct {
 
 	skippedAt int // the origin's index in selection.skipped, if it is there
 }
+
+// Since returns the date from which r expects the messages of a publisher of which it has read nothing.
+func (r *Reader) Since() time.Duration { return r.loss.Since }
 
 // upTo is how far r has read an origin.
 func (r *Reader) upTo(o *Origin) *readUpTo {

@@ -77,7 +77,7 @@ func TestAReaderOfHistoryIsToldOfWhatIsGoneOnlyIfItLiesInItsTime(t *testing.T) {
 		a.givesUp()
 		p.reading(p.History(true)).want(want)
 		p.origin(anna).Own = true
-		if c := p.reading(p.History(false)); c.read(9) != "" || c.reader.Gaps > 0 {
+		if c := p.reading(p.History(false)); c.read(9) != "" || c.reader.Gaps() > 0 {
 			t.Error("a reader of others gets own messages, or their gap")
 		}
 	}
@@ -106,8 +106,8 @@ func TestAPeerThatDeliversHistoryTellsItsReadersOfWhatIsGoneInItsWindow(t *testi
 		p.Since = since
 		c := p.tail()
 		p.Learn(wire.Note{Kind: wire.NoteGone, Subject: Publisher(anna), Count: 1, Age: 2 * time.Minute}, p.wall())
-		if p.Unread(&c.reader); c.reader.Gaps != gaps {
-			t.Errorf("since %v it has %d gaps", since, c.reader.Gaps)
+		if p.Unread(&c.reader); c.reader.Gaps() != gaps {
+			t.Errorf("since %v it has %d gaps", since, c.reader.Gaps())
 		}
 	}
 }
@@ -180,8 +180,8 @@ func TestLostMessagesThatMayLieBeforeAReadersEndAreOneGap(t *testing.T) {
 		a.givesUp()
 		c.want("a1")
 		p.Expire(time.Hour)
-		if c.want(""); c.reader.Missed != want.missed || c.reader.Gaps != want.gaps {
-			t.Errorf("until %v it has missed %d, and has %d gaps", until, c.reader.Missed, c.reader.Gaps)
+		if c.want(""); c.reader.Missed() != want.missed || c.reader.Gaps() != want.gaps {
+			t.Errorf("until %v it has missed %d, and has %d gaps", until, c.reader.Missed(), c.reader.Gaps())
 		}
 	}
 }
@@ -332,8 +332,8 @@ func TestACrowdedPositionGetsAGapForAnyMessageThatItPassesByItsTime(t *testing.T
 		c.come(p)
 		*p.evidence = evidence // it is no late arrival
 		p.Settle()
-		if r.read(9); r.reader.Gaps != c.gaps {
-			t.Errorf("%s: it has %d gaps", name, r.reader.Gaps)
+		if r.read(9); r.reader.Gaps() != c.gaps {
+			t.Errorf("%s: it has %d gaps", name, r.reader.Gaps())
 		}
 	}
 }

@@ -32,8 +32,8 @@ func TestAnEvictionHidesNoEarlierMessage(t *testing.T) {
 
 			c := p.resume(saved)
 			got := strings.ReplaceAll(c.read(math.MaxInt), ".", "")
-			if got != want || c.reader.Missed != 1 {
-				t.Errorf("the reader gets %q and has missed %d, want %q and 1", got, c.reader.Missed, want)
+			if got != want || c.reader.Missed() != 1 {
+				t.Errorf("the reader gets %q and has missed %d, want %q and 1", got, c.reader.Missed(), want)
 			}
 		})
 	}

@@ -80,9 +80,9 @@ func (g *Log) restoreAll(s *Saved, table Table) Restored {
 		did.Holes += g.arrangeHoles(run.origin)
 		run.origin.claim.Restore(run.origin.Upto)
 	}
-	did.Messages = g.Messages
+	did.Messages = g.Messages()
 	did.Publishers = len(runs)
-	did.Evicted = s.dropped + total - g.Messages
+	did.Evicted = s.dropped + total - g.Messages()
 	g.store.memory.finishRestore()
 	*s = Saved{}
 	return did

@@ -74,7 +74,7 @@ type routing struct {
 // Router's batch, and its page from disk. Each then has about so many messages. That costs
 // processor time, because r scans the log itself, and reads a whole block for each small page. The
 // value 0 removes the limit.
-func Economize(r *Reader, messages int) {
+func (r *Reader) Economize(messages int) {
 	r.files.limit = messages
 	s := &r.routing
 	s.limit = messages

@@ -168,13 +168,13 @@ func TestABatchWithANewPublisherGivesWhatAScanWould(t *testing.T) {
 
 func TestABatchMayGrowToExactlyItsShareOfTheLog(t *testing.T) {
 	p := newRoutedPeer(t)
-	before := p.Bytes
+	before := p.Bytes()
 	p.sendMine(anna, "1")
 	p.router.Extend(&p.Log)
 	for short, spares := range map[int]bool{0: true, 1: false} {
-		p.Limit = (p.Bytes-before)*batchShare - short
+		p.Limit = (p.Bytes()-before)*batchShare - short
 		if p.router.Spares(&p.Log) != spares {
-			t.Errorf("in a log of %d bytes, a batch of %d may be extended: %t", p.Limit, p.Bytes-before, !spares)
+			t.Errorf("in a log of %d bytes, a batch of %d may be extended: %t", p.Limit, p.Bytes()-before, !spares)
 		}
 	}
 }

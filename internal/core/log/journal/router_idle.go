@@ -54,7 +54,7 @@ func (g *Log) outlook() logOutlook {
 }
 
 // Wake makes r count as Busy until its next Read.
-func Wake(r *Reader) {
+func (r *Reader) Wake() {
 	r.routing.woken = true
 	r.routing.router.wake(r)
 }

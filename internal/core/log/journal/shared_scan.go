@@ -54,13 +54,13 @@ func (s *SharedScan) Add(g *Log, f *Follower) {
 	r.selection.seen.Join(&s.seen)
 	f.detached = !d.tracker.refresh(r)
 	if s.lead == nil {
-		s.lead = new(d.newReader(true, r.Since, d.clock.now()))
+		s.lead = new(d.newReader(true, r.Since(), d.clock.now()))
 		s.runs = map[*Origin][]scannedRun{}
 		for o := range d.store.origins.all {
 			s.lead.upTo(o).seq = o.Upto
 		}
 	}
-	s.lead.Since = min(s.lead.Since, r.Since)
+	s.lead.loss.Since = min(s.lead.Since(), r.Since())
 	for o := range d.store.origins.all {
 		lead := s.lead.upTo(o)
 		lead.seq = min(lead.seq, r.upTo(o).seq)
@@ -82,7 +82,7 @@ func (s *SharedScan) Step(g *Log, limit int) (atEnd, waits bool) {
 	for ; limit > 0 && !s.full; limit-- {
 		c, e := d.walker.next(s.lead)
 		if e == nil {
-			return !HasPage(s.lead), HasPage(s.lead)
+			return !s.lead.HasPage(), s.lead.HasPage()
 		}
 		o := d.store.origins.of(e)
 		if o == nil || !d.walker.tryAdvance(s.lead, o, e) {
@@ -128,7 +128,6 @@ func (s *SharedScan) offer(d *reading, f *Follower, c *Chunk, e *Entry) []Messag
 		f.detached = f.Reader.upTo(o).seq < e.Seq
 		return nil
 	}
-	f.Reader.export()
 	s.shown = d.presenter.present(f.Reader, s.shown[:0], o, c, e)
 	return s.shown
 }

@@ -24,4 +24,4 @@ func (r *Reader) endsSkim() bool {
 }
 
 // HasPage reports whether r is reading a page from disk, or is waiting for one.
-func HasPage(r *Reader) bool { return r.files.pages.Open() }
+func (r *Reader) HasPage() bool { return r.files.pages.Open() }

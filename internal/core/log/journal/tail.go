@@ -63,7 +63,7 @@ func (r *Reader) beginsByDate(o *Origin, logSince time.Duration) bool {
 	if o.restored && o.Published < logSince {
 		return true
 	}
-	return r.tail.behind && !o.Local && o.Published < r.Since
+	return r.tail.behind && !o.Local && o.Published < r.Since()
 }
 
 // noteAge is called for each message that is appended. An old one shows that a backlog is arriving,
@@ -96,7 +96,7 @@ func (g *Log) IsInSync() bool {
 func (r *Reader) followWallClock(clock *logClock) {
 	if r.tail.raised && clock.wallAhead > r.tail.wallAhead+timing.Slack {
 		r.tail.raised = false
-		r.Since = 0
+		r.loss.Since = 0
 	}
 }
 
@@ -107,5 +107,5 @@ func (r *Reader) valuesSince() time.Duration {
 	if r.tail.raised {
 		return 0
 	}
-	return r.Since
+	return r.Since()
 }

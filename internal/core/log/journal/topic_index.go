@@ -86,7 +86,7 @@ func commonPrefix(filters []wire.Filter) (prefix string) {
 
 // CountValues returns the length of the result of [Log.Values], or more than limit if it is longer.
 // For filters without a wildcard, it returns their number.
-func CountValues(g *Log, filters []wire.Filter, limit int) (count int) {
+func (g *Log) CountValues(filters []wire.Filter, limit int) (count int) {
 	if len(filters) > 0 && !slices.ContainsFunc(filters, hasWildcard) {
 		return len(filters)
 	}

@@ -74,8 +74,8 @@ func TestAReaderWithoutAPositionTracksNothing(t *testing.T) {
 	p.Expire(time.Hour)
 	p.send(anna, wire.Head{Topic: "other"}, "skipped")
 	p.Read(&r, nil, math.MaxInt)
-	if r.Missed != 1 || len(r.tracking.passed)+len(r.selection.skipped) > 0 || r.tracking.hasClock {
-		t.Errorf("the reader has missed %d, and tracks %+v and %+v", r.Missed, r.tracking, r.selection.skipped)
+	if r.Missed() != 1 || len(r.tracking.passed)+len(r.selection.skipped) > 0 || r.tracking.hasClock {
+		t.Errorf("the reader has missed %d, and tracks %+v and %+v", r.Missed(), r.tracking, r.selection.skipped)
 	}
 }
 
@@ -101,14 +101,14 @@ func TestAPositionKeepsAGapUntilAMessageHasReportedIt(t *testing.T) {
 	p := firstPeer(t)
 	c := p.tail()
 	c.reader.FlagGap()
-	if c.reader.Gaps != 1 || c.reader.Cause != GapDamaged {
-		t.Errorf("the reader has %d gaps, with the cause %q", c.reader.Gaps, c.reader.Cause)
+	if c.reader.Gaps() != 1 || c.reader.Cause() != GapDamaged {
+		t.Errorf("the reader has %d gaps, with the cause %q", c.reader.Gaps(), c.reader.Cause())
 	}
 	late := p.Position(&c.reader)
 	late.Stamp(p.wall())
 	for _, text := range []string{c.save(), late.String()} {
-		if r := p.resume(text).reader; r.Gaps != 1 || r.Cause != GapEarlier {
-			t.Errorf("a resumed reader has %d gaps, with the cause %q", r.Gaps, r.Cause)
+		if r := p.resume(text).reader; r.Gaps() != 1 || r.Cause() != GapEarlier {
+			t.Errorf("a resumed reader has %d gaps, with the cause %q", r.Gaps(), r.Cause())
 		}
 	}
 	c.position.Apply(&Checkpoint{})
@@ -122,8 +122,8 @@ func TestANewReaderOrPositionShowsKnownLossesBeforeTheFirstRead(t *testing.T) {
 	tail := p.Tail(true)
 	p.Learn(wire.Note{Kind: wire.NoteGone, Subject: Publisher(anna), Count: 1}, p.wall())
 	p.Position(&tail)
-	if history := p.History(true); history.Gaps != 1 || tail.Gaps != 1 {
-		t.Errorf("a reader of history has %d gaps, and a reader with a new position %d", history.Gaps, tail.Gaps)
+	if history := p.History(true); history.Gaps() != 1 || tail.Gaps() != 1 {
+		t.Errorf("a reader of history has %d gaps, and a reader with a new position %d", history.Gaps(), tail.Gaps())
 	}
 }
 
@@ -133,18 +133,10 @@ func TestAResumedReaderIsPlacedImmediatelyAndKeepsTheLogsLimitOnMarks(t *testing
 		p.ShrinkLimits(entries)
 		c := p.resume(p.reading(p.HistorySince(true, p.at(time.Minute))).save())
 		_, _, placed := c.reader.Placement()
-		if !placed || (c.reader.Since-time.Minute).Abs() > timing.Slack || c.position.maxMarks() != room {
-			t.Errorf("the reader is placed: %t, since %v, with room for %d marks, want %d", placed, c.reader.Since, c.position.maxMarks(), room)
+		if !placed || (c.reader.Since()-time.Minute).Abs() > timing.Slack || c.position.maxMarks() != room {
+			t.Errorf("the reader is placed: %t, since %v, with room for %d marks, want %d", placed, c.reader.Since(), c.position.maxMarks(), room)
 		}
 	}
-}
-
-func TestACallerMayMoveTheStartOfAReader(t *testing.T) {
-	p := firstPeer(t)
-	r := p.Tail(true)
-	r.Since = 2 * time.Second
-	series{p, anna, 0}.comes(1, 2)
-	p.reading(r).want("a2")
 }
 
 func TestAJumpOfTheClockMovesAPositionOnce(t *testing.T) {

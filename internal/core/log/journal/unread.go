@@ -6,7 +6,6 @@ func (w *walker) unread(r *Reader) uint64 {
 		return 0
 	}
 	r.loss.ReportLosses(w.evidence, w.store.view(), r.view())
-	r.export()
 	w.followMoves(r)
 	if r.files.active {
 		return w.unreadInFiles(r)

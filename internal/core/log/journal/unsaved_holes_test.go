@@ -131,8 +131,8 @@ func TestTheDiskIsBehindWhenHalfOfMemoryWaitsForIt(t *testing.T) {
 				peer.Receive(p, count+1)
 			}
 		}
-		if peer.Bytes <= memory/2 || peer.Bytes > memory/2+256 {
-			t.Errorf("history %t: the disk is behind at %d of %d bytes", history, peer.Bytes, memory)
+		if peer.Bytes() <= memory/2 || peer.Bytes() > memory/2+256 {
+			t.Errorf("history %t: the disk is behind at %d of %d bytes", history, peer.Bytes(), memory)
 		}
 		if peer.Save(); peer.DiskBehind() {
 			t.Errorf("history %t: the disk is behind, and has all", history)

@@ -20,7 +20,7 @@ type ValueList struct {
 }
 
 // ListValues returns a list of the values that [Log.ValuesOfMany] would return now.
-func ListValues(g *Log, filters []wire.Filter) *ValueList {
+func (g *Log) ListValues(filters []wire.Filter) *ValueList {
 	l := &ValueList{until: g.values.table.Revision()}
 	set := newFilterSet()
 	if slices.ContainsFunc(filters, hasWildcard) {

@@ -21,10 +21,8 @@ type walker struct {
 	demand   *demand        // receives the readers' places, and the backfill that they wait for
 }
 
-// finishRead runs at the end of each Read. It updates the exported fields of r, and reports the
-// place of r to w.demand.
+// finishRead runs at the end of each Read. It reports the place of r to w.demand.
 func (w *walker) finishRead(r *Reader) {
-	r.export()
 	w.demand.reportPlace(r.memory.slowest())
 }
 

@@ -42,8 +42,8 @@ func TestExpiredMessagesCountAsMissedOnlyForAReaderThatWouldHaveGotThem(t *testi
 			p.Forget(p.origin(anna))
 			r.read(0)
 		}
-		if r.reader.Missed != c.missed || r.reader.Gaps != c.gaps {
-			t.Errorf("%s: the reader has missed %d, and has %d gaps", name, r.reader.Missed, r.reader.Gaps)
+		if r.reader.Missed() != c.missed || r.reader.Gaps() != c.gaps {
+			t.Errorf("%s: the reader has missed %d, and has %d gaps", name, r.reader.Missed(), r.reader.Gaps())
 		}
 	}
 }
@@ -58,8 +58,8 @@ func TestAReaderThatHasStoppedIsNotNotifiedOfLaterLosses(t *testing.T) {
 	c.want("")
 	p.Forget(p.origin(anna))
 	c.want("")
-	if c.reader.Missed+c.reader.Gaps > 0 {
-		t.Errorf("the reader has missed %d, and has %d gaps", c.reader.Missed, c.reader.Gaps)
+	if c.reader.Missed()+c.reader.Gaps() > 0 {
+		t.Errorf("the reader has missed %d, and has %d gaps", c.reader.Missed(), c.reader.Gaps())
 	}
 }
 
@@ -187,8 +187,8 @@ func TestAReaderThatStartsWithinTheRetentionIsNotNotifiedOfOlderLosses(t *testin
 	for since, gaps := range map[time.Duration]uint64{20 * time.Second: 1, 40 * time.Second: 0} {
 		p := firstPeer(t)
 		p.Learn(wire.Note{Kind: wire.NoteGone, Subject: Publisher(anna), Count: 1, Age: 30 * time.Second}, p.wall())
-		if r := p.HistorySince(true, p.at(since)); r.Gaps != gaps {
-			t.Errorf("since %v the reader has %d gaps, want %d", since, r.Gaps, gaps)
+		if r := p.HistorySince(true, p.at(since)); r.Gaps() != gaps {
+			t.Errorf("since %v the reader has %d gaps, want %d", since, r.Gaps(), gaps)
 		}
 	}
 }

@@ -3,8 +3,6 @@ package group
 import (
 	"fmt"
 	"time"
-
-	"hearsay/internal/core/log/journal"
 )
 
 // maxAbandonedRead is how many messages per shard are read to count the backlog of a temporary group that ends. It keeps the
@@ -41,7 +39,7 @@ func (g *group) countBacklog(now time.Time, m *Member) (count int, exact bool) {
 				count++
 			}
 		}
-		exact = exact && cursor.AtEnd() && !journal.IsHeldBack(&cursor)
+		exact = exact && cursor.AtEnd() && !cursor.IsHeldBack()
 	}
 	return count, exact
 }

@@ -90,7 +90,7 @@ func (g *Gauge) Step(log *journal.Log) (done bool) {
 	}
 	list, more := log.Skim(g.cursor, step, stepScan)
 	g.waits = !more
-	g.Exact = g.cursor.AtEnd() && !journal.IsHeldBack(g.cursor)
+	g.Exact = g.cursor.AtEnd() && !g.cursor.IsHeldBack()
 	g.add(log, list)
 	return g.ended || g.cursor.AtEnd()
 }
@@ -110,7 +110,7 @@ func (g *Gauge) add(log *journal.Log, list []journal.Message) {
 		}
 	}
 	g.updateLag(log.Now())
-	g.Missed = g.cursor.Missed
+	g.Missed = g.cursor.Missed()
 	if g.seen >= MaxCount && g.Count > 0 { // the gauge needs at least one counted message to know the lag
 		g.Count = min(g.Count, MaxCount)
 		g.Exact = false

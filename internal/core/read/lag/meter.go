@@ -150,7 +150,7 @@ func (m *Meter) stepAlone(log *journal.Log, i int) (waits bool) {
 		m.active = slices.Delete(m.active, i, i+1)
 		return false
 	}
-	if g.waits && !journal.HasPage(g.cursor) { // Backfill can take long, so the gauge yields its place.
+	if g.waits && !g.cursor.HasPage() { // Backfill can take long, so the gauge yields its place.
 		m.queue = append(m.queue, g)
 		m.active[i] = pop(&m.queue)
 	}

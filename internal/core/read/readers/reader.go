@@ -151,7 +151,7 @@ func start(log *journal.Log, now time.Time, self wire.Origin, o *Options) journa
 func (r *Reader) Fill(log *journal.Log) (first bool, lost Losses) {
 	wasEmpty := len(r.queue) == 0
 	queued := len(r.queue)
-	journal.Applied(&r.cursor, r.applied)
+	r.cursor.Applied(r.applied)
 	r.applied = nil
 	wasFull := r.full
 	limit, byteLimit := r.limits()
@@ -161,7 +161,7 @@ func (r *Reader) Fill(log *journal.Log) (first bool, lost Losses) {
 	r.amend(queued)
 	r.account(limit, r.full && !wasFull)
 	before := r.losses
-	r.losses = Losses{r.cursor.Missed, r.cursor.Gaps, r.cursor.TransientMissed(), journal.ProvenGaps(&r.cursor)}
+	r.losses = Losses{r.cursor.Missed(), r.cursor.Gaps(), r.cursor.TransientMissed(), r.cursor.ProvenGaps()}
 	checkpoint := r.cursor.Checkpoint()
 	r.advanced = len(r.queue) > queued || checkpoint != r.checkpoint || r.opening != r.cursor.Opening()
 	r.checkpoint = checkpoint
@@ -215,7 +215,7 @@ func (r *Reader) Advanced() bool { return r.advanced }
 func (r *Reader) Losses() Losses { return r.losses }
 
 // Cause returns the cause of the last gap. Only the event loop may call it.
-func (r *Reader) Cause() journal.GapCause { return r.cursor.Cause }
+func (r *Reader) Cause() journal.GapCause { return r.cursor.Cause() }
 
 // Queued returns the number of messages that wait for Take. The caller must hold the reader's lock.
 func (r *Reader) Queued() int { return len(r.queue) }
@@ -246,10 +246,10 @@ func (r *Reader) BeginWith(log *journal.Log, current []journal.Message) {
 	log.BeginWith(&r.cursor, current)
 }
 
-// ContinueWith calls journal.ContinueWith. Only the event loop may call it.
+// ContinueWith calls journal.Log.ContinueWith. Only the event loop may call it.
 func (r *Reader) ContinueWith(log *journal.Log, page []journal.Message) []journal.Message {
-	return journal.ContinueWith(log, &r.cursor, page)
+	return log.ContinueWith(&r.cursor, page)
 }
 
-// Recall calls journal.Recall. Only the event loop may call it.
-func (r *Reader) Recall(has func(values.Stamp) bool) { journal.Recall(&r.cursor, has) }
+// Recall calls journal.Reader.Recall. Only the event loop may call it.
+func (r *Reader) Recall(has func(values.Stamp) bool) { r.cursor.Recall(has) }

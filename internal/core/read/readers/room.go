@@ -1,7 +1,5 @@
 package readers
 
-import "hearsay/internal/core/log/journal"
-
 const (
 	// sharedAhead is how many messages the readers of one Set have room for together, which is 9 MiB
 	// without payloads. When it runs short, queues are shorter, and further messages wait in the log.
@@ -41,10 +39,10 @@ func (r *Reader) limits() (count, bytes int) {
 // shrink frees the unused buffers that are much longer than limit, and limits what the cursor holds.
 func (r *Reader) shrink(limit int) {
 	if limit == ReadAhead {
-		journal.Economize(&r.cursor, 0)
+		r.cursor.Economize(0)
 		return
 	}
-	journal.Economize(&r.cursor, max(2*limit, minPage))
+	r.cursor.Economize(max(2*limit, minPage))
 	r.freeAbove(2 * limit)
 }
 
@@ -69,7 +67,7 @@ func (r *Reader) account(limit int, becameFull bool) {
 		}
 	}
 	share := cap(r.queue) + cap(r.spare) + r.batchCap
-	if journal.ReadsFiles(&r.cursor) {
+	if r.cursor.ReadsFiles() {
 		share += pageQueues * limit
 	}
 	r.room.used += share - r.share

@@ -54,7 +54,7 @@ func (s *Set[Owner]) Add(r *Reader, owner Owner) {
 	s.owners = append(s.owners, owner)
 	s.router.Add(&r.cursor)
 	r.room = &s.room
-	journal.SeenBy(&r.cursor).Join(&s.seen)
+	r.cursor.Seen().Join(&s.seen)
 	s.Follow(r)
 }
 
@@ -68,7 +68,7 @@ func (s *Set[Owner]) Follow(r *Reader) {
 
 // Wake makes the next Turn of the reader's set fill it, for example because its Amender has something to add. Only the event
 // loop may call it.
-func (r *Reader) Wake() { journal.Wake(&r.cursor) }
+func (r *Reader) Wake() { r.cursor.Wake() }
 
 // Remove undoes Add. The reader forgets which values it has received, so it must not be read again.
 func (s *Set[Owner]) Remove(r *Reader) {
@@ -83,7 +83,7 @@ func (s *Set[Owner]) Remove(r *Reader) {
 	s.room.used -= r.share
 	r.room = nil
 	r.share = 0
-	journal.SeenBy(&r.cursor).Leave()
+	r.cursor.Seen().Leave()
 }
 
 // All lists the owners, the oldest first.

@@ -80,7 +80,7 @@ func (c Commit) Retained(log *journal.Log) (part Range, received bool) {
 			return Range{}, false
 		}
 	}
-	c.from.lookups += min(o.Upto, uint64(log.Messages))
+	c.from.lookups += min(o.Upto, uint64(log.Messages()))
 	part = c.Range
 	if o.Lost < c.First {
 		part.First = max(c.First, Oldest(log, c.Publisher))

@@ -70,7 +70,7 @@ func (s *State) Serve(now time.Time, log *journal.Log) (answers []Answer) {
 				s.Dropped++
 				return true
 			}
-			l.lookups += min(o.Upto-w.First+1, uint64(log.Messages))
+			l.lookups += min(o.Upto-w.First+1, uint64(log.Messages()))
 			if Keeps(log, w.Range) {
 				answers = append(answers, Answer{l, w.Range})
 			}

@@ -39,7 +39,7 @@ func (w *Writer) runAudit(now time.Time) (next time.Time) {
 	if !before.Due() || now.Before(before.retryAt) {
 		return before.retryAt
 	}
-	err := segment.Audit(w.saver, 0)
+	err := w.saver.Audit(0)
 	if err == nil && w.files != nil {
 		err = w.files.Audit()
 	}

@@ -28,13 +28,13 @@ func (w *Writer) Allow(a *Allowance) {
 
 func (w *Writer) followRoom() {
 	if w.allowance != nil {
-		segment.SetLimit(w.saver, w.allowance.Limit(w.saver.Status().Bytes, segment.Weight(w.saver)))
+		w.saver.SetLimit(w.allowance.Limit(w.saver.Status().Bytes, w.saver.Weight()))
 	}
 }
 
 // passCatalog publishes the saver's catalog to the event loop, and reports whether the catalog has changed.
 func (w *Writer) passCatalog() bool {
-	c := segment.CatalogOf(w.saver)
+	c := w.saver.Catalog()
 	if w.catalog.Swap(c) == c {
 		return false
 	}

@@ -3,8 +3,6 @@ package disk
 import (
 	"errors"
 	"time"
-
-	"hearsay/internal/core/segment"
 )
 
 // remindEvery is how often the error about a failing disk is logged again.
@@ -36,7 +34,7 @@ func (w *Writer) take() (batch []byte, wasFull, waited bool, wallAhead time.Dura
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, x := range w.suspects {
-		segment.Recheck(w.saver, x)
+		w.saver.Recheck(x)
 	}
 	w.suspects = nil
 	if !w.saver.Full() {

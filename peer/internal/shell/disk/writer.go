@@ -65,7 +65,7 @@ func NewWriter(saver *segment.Saver, retainBytes int, now func() time.Time, wake
 	w.watchdog.log = log
 	w.acks = outbox.NewAcks(retainBytes)
 	w.status.SaverStatus = saver.Status()
-	w.catalog.Store(segment.CatalogOf(saver))
+	w.catalog.Store(saver.Catalog())
 	return w
 }
 

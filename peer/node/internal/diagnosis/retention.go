@@ -31,7 +31,7 @@ type retentionWatch struct {
 func (m *Monitor) watchRetention(now time.Time) {
 	w := &m.retention
 	log := m.shell.Mesh.Log()
-	taken := log.Evicted() + uint64(log.Bytes)
+	taken := log.Evicted() + uint64(log.Bytes())
 	origins := log.OriginsMet()
 	if taken < w.nextLook && origins-w.origins < originsPerLook {
 		return
