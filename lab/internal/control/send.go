@@ -159,8 +159,9 @@ func (s *Server) heard(ctx context.Context, id string, within time.Duration) (a 
 		if settled.IsZero() && (everywhere || time.Since(begun) >= within) {
 			settled = time.Now()
 		}
-		return !settled.IsZero() && (a == nil || a.Traced || time.Since(settled) > tracedWithin)
+		return !settled.IsZero() && (a == nil || a.Traced && !a.Headless || time.Since(settled) > tracedWithin)
 	})
+	s.cfg.Watch.AwaitStore()
 	return a
 }
 

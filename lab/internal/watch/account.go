@@ -30,6 +30,9 @@ type Account struct {
 	Others  []Other   `json:"others"`
 	Died    bool      `json:"died,omitempty"` // with its publisher, which alone had it
 
+	// Headless says that the trace has the spans of receivers, but still lacks its root, the publisher's span.
+	Headless bool `json:"-"`
+
 	Topic   string        `json:"topic,omitempty"`
 	Headers []wire.Header `json:"headers,omitempty"`
 	Kept    bool          `json:"kept,omitempty"`  // it sets its topic's value, or deletes that if the text is empty

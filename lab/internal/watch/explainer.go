@@ -90,6 +90,7 @@ func (xp *explainer) tree(a *Account, msg *message) {
 			continue
 		}
 		a.Traced = a.Traced && (h.from != (runRef{}) || h.recovered)
+		a.Headless = a.Headless || h.traced && !msg.hasPublishSpan && !xp.env.nodes
 		by := msg.senderHop(h)
 		switch {
 		case h.from == (runRef{}):

@@ -150,6 +150,9 @@ func (w *Watch) Take(rs *tracepb.ResourceSpans) { w.receiver.Take(rs) }
 // TakeAll is Take for the spans of several peers, which a collector then gets in one request.
 func (w *Watch) TakeAll(all ...*tracepb.ResourceSpans) { w.receiver.TakeAll(all) }
 
+// AwaitStore returns when Store has all spans that the model knows. Call it before you show a link to a trace, and not within Read.
+func (w *Watch) AwaitStore() { w.receiver.AwaitStore() }
+
 func (w *Watch) Close() {
 	w.follow.Do(func() {}) // from now on it is too late for a fleet
 	w.cancel()

@@ -55,6 +55,8 @@ type Config struct {
 // Receiver takes spans over gRPC, as peers send them, and over HTTP on the same port, for a collector: that finds a lab which
 // was away at once, where gRPC waits for up to two minutes.
 type Receiver struct {
+	taking sync.RWMutex // held for reading from when spans are told of until they are kept
+
 	coltrace.UnimplementedTraceServiceServer
 	cfg  Config
 	addr string
@@ -118,6 +120,11 @@ func (r *Receiver) TakeAll(all []*tracepb.ResourceSpans) {
 
 // take keeps and passes on; it returns how many spans were rejected.
 func (r *Receiver) take(tell bool, all ...*tracepb.ResourceSpans) (rejected int) {
+	// The lab's own spans come under the lock that Config.Spans takes, so they must not queue behind AwaitStore.
+	if tell {
+		r.taking.RLock()
+		defer r.taking.RUnlock()
+	}
 	for _, rs := range all {
 		res := readResource(rs.Resource)
 		for _, ss := range rs.ScopeSpans {
@@ -131,6 +138,12 @@ func (r *Receiver) take(tell bool, all ...*tracepb.ResourceSpans) (rejected int)
 	}
 	r.cfg.Forward.put(all)
 	return rejected
+}
+
+// AwaitStore returns when the store has all spans that Config.Spans has been told of. Config.Spans must not call it.
+func (r *Receiver) AwaitStore() {
+	r.taking.Lock()
+	defer r.taking.Unlock()
 }
 
 // Export takes what was sent, and says what of it could not be taken.
