@@ -90,7 +90,7 @@ cross: ## Vet for macOS and Windows, build for 32-bit arm, and build lab/rivals
 	@.ci/cross
 
 compat: ## Check that the programs, peers and files of earlier releases keep working
-	@HEARSAY_NIGHTLY=1 .ci/apidiff
+	@.ci/apidiff
 	HEARSAY_NIGHTLY=1 CGO_ENABLED=0 go test -trimpath -count=1 ./integration/compat
 
 install-check: ## Install from a clone, as a module and from the package; the last needs Docker and root

@@ -1,10 +1,9 @@
-// Apiuse prints a Go program that uses every exported name of the module in a given folder, with explicit types. It covers
-// constants, variables, functions, types, fields and methods. .ci/apidiff generates that program from a release, and compiles
-// it against the current source to detect breaking changes.
+// Apiuse prints a Go program that uses every exported name of some packages of a module, with explicit types. It covers
+// constants, variables, functions, types, fields and methods, and each line ends with the name that it uses. .ci/apidiff
+// generates that program from the last release, and compiles it against the current source to detect breaking changes.
 package main
 
 import (
-	"flag"
 	"fmt"
 	"go/importer"
 	"go/token"
@@ -13,47 +12,38 @@ import (
 	"log"
 	"os"
 	"os/exec"
-	"slices"
 	"strings"
 )
 
 func main() {
 	log.SetFlags(0)
 	log.SetPrefix("apiuse: ")
-	flag.Parse()
-	if flag.NArg() != 1 {
-		log.Fatal("name the folder of a module")
+	if len(os.Args) < 3 {
+		log.Fatal("name the folder of a module, and then its packages")
 	}
-	public, err := load(flag.Arg(0))
+	public, err := load(os.Args[1], os.Args[2:])
 	if err != nil {
 		log.Fatal(err)
 	}
-	var p program
+	p := program{public: os.Args[2:]}
 	for _, pkg := range public {
 		p.usePackage(pkg)
 	}
 	fmt.Print(p.source())
 }
 
-// load compiles the module in a folder, and returns the packages that other modules can import.
-func load(dir string) ([]*types.Package, error) {
-	list := exec.Command("go", "list", "-C", dir, "-export", "-f", `{{if and .GoFiles (ne .Name "main")}}{{.ImportPath}} {{.Export}}{{end}}`, "./...")
+// load compiles packages of the module in a folder.
+func load(dir string, paths []string) ([]*types.Package, error) {
+	list := exec.Command("go", append([]string{"list", "-C", dir, "-export", "-f", "{{.ImportPath}} {{.Export}}"}, paths...)...)
 	list.Stderr = os.Stderr
 	listed, err := list.Output()
 	if err != nil {
 		return nil, fmt.Errorf("compile the packages in %s: %w", dir, err)
 	}
-	var paths []string
 	compiled := map[string]string{}
 	for line := range strings.Lines(string(listed)) {
 		path, file, _ := strings.Cut(strings.TrimSpace(line), " ")
-		if path != "" && !isInternal(path) {
-			paths = append(paths, path)
-			compiled[path] = file
-		}
-	}
-	if len(paths) == 0 {
-		return nil, fmt.Errorf("%s has no package that others can import", dir)
+		compiled[path] = file
 	}
 	packages := importer.ForCompiler(token.NewFileSet(), "gc", func(path string) (io.ReadCloser, error) {
 		return os.Open(compiled[path])
@@ -68,5 +58,3 @@ func load(dir string) ([]*types.Package, error) {
 	}
 	return public, nil
 }
-
-func isInternal(path string) bool { return slices.Contains(strings.Split(path, "/"), "internal") }

@@ -12,12 +12,14 @@ import (
 
 // program is the Go source that is being generated. Each exported name is used in a separate function.
 type program struct {
+	public  []string // the import paths of the module's packages that are for users
+	using   string   // the name that the next statements use, such as node.Config.ID
 	body    strings.Builder
 	imports map[string]string // import paths, keyed by their import names in the generated program
 }
 
-// private matches the types that another module cannot name: unexported types, and types in internal packages.
-var private = regexp.MustCompile(`\bpkg_\w+\.[a-z_]|_internal[_.]`)
+// private matches the types that another module cannot name: unexported types, and types of packages that are not for users.
+var private = regexp.MustCompile(`\bpkg_\w+\.[a-z_]|\bhidden\.`)
 
 var (
 	importName  = regexp.MustCompile(`\bpkg_\w+`)
@@ -37,6 +39,9 @@ func (p *program) source() string {
 }
 
 func (p *program) qualifier(pkg *types.Package) string {
+	if strings.HasPrefix(pkg.Path(), "hearsay/") && !slices.Contains(p.public, pkg.Path()) {
+		return "hidden"
+	}
 	name := "pkg_" + punctuation.ReplaceAllString(pkg.Path(), "_")
 	if p.imports == nil {
 		p.imports = map[string]string{}
@@ -54,7 +59,7 @@ func (p *program) spell(t types.Type) string {
 // statement adds a line to the program, unless the line mentions a type that another module cannot name.
 func (p *program) statement(text string) {
 	if !private.MatchString(text) {
-		p.body.WriteString("\t" + text + "\n")
+		p.body.WriteString("\t" + text + " // " + p.using + "\n")
 	}
 }
 
@@ -73,6 +78,7 @@ func (p *program) usePackage(pkg *types.Package) {
 }
 
 func (p *program) use(object types.Object) {
+	p.using = object.Pkg().Name() + "." + object.Name()
 	declared, arguments := p.typeParameters(object)
 	name := p.qualifier(object.Pkg()) + "." + object.Name() + arguments
 	fmt.Fprintf(&p.body, "\nfunc _%s() {\n", declared)
@@ -97,7 +103,7 @@ func (p *program) useConstant(name string, c *types.Const) {
 	}
 	if c.Val().Kind() == constant.Int || c.Val().Kind() == constant.String {
 		// If the constant's value changes, the map has the key false twice, which does not compile.
-		fmt.Fprintf(&p.body, "\t_ = map[bool]int{false: 0, %s == %s: 1}\n", name, c.Val().ExactString())
+		fmt.Fprintf(&p.body, "\t_ = map[bool]int{false: 0, %s == %s: 1} // %s\n", name, c.Val().ExactString(), p.using)
 	}
 }
 
@@ -143,7 +149,8 @@ func (p *program) useType(name string, t types.Type) {
 	}
 	for method := range types.NewMethodSet(t).Methods() {
 		if method.Obj().Exported() {
-			p.statement("_ = " + name + "." + method.Obj().Name()) // the method must stay callable on a value
+			// The method must stay callable on a value.
+			p.member(method.Obj(), func() { p.statement("_ = " + name + "." + method.Obj().Name()) })
 		}
 	}
 	withMethods := types.Type(types.NewPointer(t))
@@ -158,15 +165,23 @@ func (p *program) useType(name string, t types.Type) {
 	}
 	for method := range types.NewMethodSet(withMethods).Methods() {
 		if method.Obj().Exported() {
-			p.useAs("v."+method.Obj().Name(), method.Type())
+			p.member(method.Obj(), func() { p.useAs("v."+method.Obj().Name(), method.Type()) })
 		}
 	}
+}
+
+// member attributes the statements that use adds to a field or method of the present type.
+func (p *program) member(m types.Object, use func()) {
+	owner := p.using
+	p.using += "." + m.Name()
+	use()
+	p.using = owner
 }
 
 func (p *program) useFields(name string, s *types.Struct) {
 	for field := range s.Fields() {
 		if field.Exported() {
-			p.statement(fmt.Sprintf("_ = %s{%s: v.%[2]s}", name, field.Name()))
+			p.member(field, func() { p.statement(fmt.Sprintf("_ = %s{%s: v.%[2]s}", name, field.Name())) })
 		}
 	}
 	p.selectFields(s)
@@ -178,7 +193,7 @@ func (p *program) selectFields(s *types.Struct) {
 		embedded, isStruct := field.Type().Underlying().(*types.Struct)
 		switch {
 		case field.Exported():
-			p.useAs("&v."+field.Name(), types.NewPointer(field.Type()))
+			p.member(field, func() { p.useAs("&v."+field.Name(), types.NewPointer(field.Type())) })
 		case field.Embedded() && isStruct:
 			p.selectFields(embedded)
 		}
