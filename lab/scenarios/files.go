@@ -1,4 +1,7 @@
 // Package scenarios has the scenarios that ship with the lab. The page shows each as a lesson.
+//
+// It is not for users, and changes without notice. It is not internal only because Go embeds files from a package's own
+// folder, and the manual runs these files by their paths.
 package scenarios
 
 import "embed"

@@ -2,6 +2,9 @@
 // talk to one. Command peer is nothing else; the lab is a peer too when it is told to, since it starts itself
 // again for each of its peers.
 //
+// It is not for users, and changes without notice. It is not internal only because both programs import it, while
+// it needs the packages under peer/internal.
+//
 // This package has the grammar: the list of commands, their help, shell completion, and the errors
 // for a wrong command line. Each family of commands has a package under internal/cmd. The other
 // packages under internal have what those families share.

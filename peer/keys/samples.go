@@ -32,6 +32,8 @@ func (r *timedReader) Read(p []byte) (int, error) {
 // bandwidth estimation. It omits the first and the last read. The remaining ones are in the middle
 // of a TLS record, so they waited for the network and not for an idle sender. It appends nothing if
 // c is not encrypted. Only the goroutine that reads from c may call it.
+//
+// It is for package node: its samples have an internal type.
 func AppendSamples(samples []gauge.Sample, c net.Conn) []gauge.Sample {
 	k, keyed := c.(*Conn)
 	if !keyed || len(k.socket.timed.reads) < 3 {
