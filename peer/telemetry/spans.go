@@ -9,6 +9,7 @@ import (
 	semconv "go.opentelemetry.io/otel/semconv/v1.43.0"
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 
+	"hearsay/internal/core/deadline"
 	"hearsay/internal/core/member/overlay"
 	"hearsay/internal/core/mesh"
 	"hearsay/internal/core/plumtree"
@@ -85,15 +86,7 @@ func (s *spans) start(name string, kind tracepb.Span_SpanKind, ids wire.Context,
 }
 
 // dueAt is when the next batch must go; the zero time means never.
-func (s *spans) dueAt() time.Time { return earliest(s.batch.dueAt(), s.messages.dueAt()) }
-
-// earliest returns the earlier of two deadlines. The zero time means never.
-func earliest(a, b time.Time) time.Time {
-	if a.IsZero() || !b.IsZero() && b.Before(a) {
-		return b
-	}
-	return a
-}
+func (s *spans) dueAt() time.Time { return deadline.Earlier(s.batch.dueAt(), s.messages.dueAt()) }
 
 func (s *spans) announced(e *mesh.Announced) {
 	span := s.start(nameAnnounce, tracepb.Span_SPAN_KIND_PRODUCER, e.Context, e.At)

@@ -33,6 +33,7 @@ import (
 	sdklog "go.opentelemetry.io/otel/sdk/log"
 	sdkmetric "go.opentelemetry.io/otel/sdk/metric"
 
+	"hearsay/internal/core/deadline"
 	"hearsay/internal/core/member/overlay"
 	"hearsay/internal/core/mesh"
 	"hearsay/internal/core/plumtree"
@@ -281,7 +282,7 @@ func (t *Telemetry) Announced(events ...mesh.Announced) {
 // run makes spans and sends them, until Shutdown; and then what is left.
 func (t *Telemetry) run(s *spans, rep *reporter) {
 	defer close(t.stopped)
-	for t.events.wait(t.stop, earliest(s.dueAt(), t.backfill.dueAt())) {
+	for t.events.wait(t.stop, deadline.Earlier(s.dueAt(), t.backfill.dueAt())) {
 		t.drain(s, rep)
 		if due := t.backfill.dueAt(); !due.IsZero() && !due.After(time.Now()) {
 			s.backfilled(t.backfill.take())

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"hearsay/internal/core/deadline"
 	"hearsay/internal/core/planted"
 )
 
@@ -372,8 +373,8 @@ func (s *Saver) Deadline() time.Time {
 	case len(s.pending) > 0 || s.rollDue:
 		next = later(s.syncedAt.Add(s.interval()), s.retention.started)
 	}
-	next = sooner(next, s.catalogDeadline())
-	return sooner(next, sooner(s.retireDeadline(), s.deleteDeadline()))
+	next = deadline.Earlier(next, s.catalogDeadline())
+	return deadline.Earlier(next, deadline.Earlier(s.retireDeadline(), s.deleteDeadline()))
 }
 
 // Status returns a copy of the saver's counters.

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"hearsay/internal/core/deadline"
 )
 
 // countingDisk counts what a saver's status must count.
@@ -102,7 +104,7 @@ func (m *saverModel) wait(t *rapid.T) {
 	}
 	end := m.now.Add(rapid.SampledFrom(pauses).Draw(t, "pause"))
 	for steps := 0; m.now.Before(end); steps++ {
-		next := later(m.now, sooner(m.Deadline(), end))
+		next := later(m.now, deadline.Earlier(m.Deadline(), end))
 		if next.After(m.now) {
 			before := m.disk.changes
 			m.now = next.Add(-1)

@@ -13,11 +13,3 @@ func later(a, b time.Time) time.Time {
 	}
 	return a
 }
-
-// sooner returns the earlier of two deadlines. The zero time means never.
-func sooner(a, b time.Time) time.Time {
-	if a.IsZero() || !b.IsZero() && b.Before(a) {
-		return b
-	}
-	return a
-}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/core/deadline"
 	"hearsay/internal/core/mesh"
 	"hearsay/internal/core/send/outbox"
 	"hearsay/internal/core/wire"
@@ -206,18 +207,11 @@ func (pub *hostPublisher) reportUnpublished() {
 // deadline returns the earliest time at which the protocol core, the outbox or a consumer group has a timer due. The
 // zero time means never.
 func (h *Host) deadline() time.Time {
-	due := earlier(h.mesh.Deadline(), h.publisher.out.box.Deadline())
+	due := deadline.Earlier(h.mesh.Deadline(), h.publisher.out.box.Deadline())
 	if h.workplace != nil {
-		due = earlier(due, h.workplace.Deadline())
+		due = deadline.Earlier(due, h.workplace.Deadline())
 	}
 	return due
-}
-
-func earlier(a, b time.Time) time.Time {
-	if a.IsZero() || !b.IsZero() && b.Before(a) {
-		return b
-	}
-	return a
 }
 
 // await calls done with nil once a message is acknowledged, or with the error that prevents the acknowledgement. If the

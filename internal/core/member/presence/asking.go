@@ -3,6 +3,7 @@ package presence
 import (
 	"time"
 
+	"hearsay/internal/core/deadline"
 	"hearsay/internal/core/planted"
 )
 
@@ -103,7 +104,7 @@ func (v *view) deadline() (due time.Time) {
 	}
 	for _, h := range v.holders {
 		if h.lacking() {
-			due = earliest(due, h.askAt)
+			due = deadline.Earlier(due, h.askAt)
 		}
 	}
 	if allowed := v.askedAt.Add(askGap); !due.IsZero() && due.Before(allowed) {

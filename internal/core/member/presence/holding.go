@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/core/deadline"
 	"hearsay/internal/core/wire"
 )
 
@@ -144,7 +145,7 @@ func (h *holding) deadline() time.Time {
 	}
 	due := h.beatDue()
 	if h.asked {
-		due = earliest(due, h.repeatAt)
+		due = deadline.Earlier(due, h.repeatAt)
 	}
 	if due.Before(h.resumeAt) {
 		return h.resumeAt

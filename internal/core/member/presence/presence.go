@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/core/deadline"
 	"hearsay/internal/core/wire"
 )
 
@@ -176,9 +177,9 @@ func (s *State) next(now time.Time) *Message {
 // Deadline is when Advance must be called next; the zero time means never.
 func (s *State) Deadline() time.Time {
 	if s.refused != nil {
-		return earliest(s.retryAt, s.view.firstExpiry())
+		return deadline.Earlier(s.retryAt, s.view.firstExpiry())
 	}
-	return earliest(s.own.deadline(), earliest(s.view.deadline(), s.view.firstExpiry()))
+	return deadline.Earlier(s.own.deadline(), deadline.Earlier(s.view.deadline(), s.view.firstExpiry()))
 }
 
 // Linked records that the peer has gained its first link (true), or lost its last link (false).
@@ -208,10 +209,3 @@ func (s *State) Changes() []Change {
 
 // Limits returns how often each limit was reached, by the limit's name. The caller must not change the map.
 func (s *State) Limits() map[string]uint64 { return s.limits }
-
-func earliest(a, b time.Time) time.Time {
-	if a.IsZero() || !b.IsZero() && b.Before(a) {
-		return b
-	}
-	return a
-}

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/core/deadline"
 	"hearsay/internal/core/wire"
 )
 
@@ -55,7 +56,7 @@ func (b *bus) run(d time.Duration) {
 			if due := p.Deadline(); !due.IsZero() && !due.After(b.now) {
 				b.t.Fatalf("%s has a deadline that has passed", p.own.name)
 			}
-			next = earliest(next, p.Deadline())
+			next = deadline.Earlier(next, p.Deadline())
 		}
 		if !b.now.Before(end) {
 			return

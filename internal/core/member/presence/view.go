@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/core/deadline"
 	"hearsay/internal/core/planted"
 	"hearsay/internal/core/wire"
 )
@@ -213,7 +214,7 @@ func (v *view) expire(now time.Time) {
 
 func (v *view) firstExpiry() (first time.Time) {
 	for _, h := range v.holders {
-		first = earliest(first, h.until)
+		first = deadline.Earlier(first, h.until)
 	}
 	return first
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/core/deadline"
 	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/read/group"
 	"hearsay/internal/core/wire"
@@ -104,9 +105,9 @@ func (g *Gauge) add(log *journal.Log, list []journal.Message) {
 		}
 		g.Count++
 		published := log.Now().Add(m.TimeLeft(log.Now()) - m.TTL) // m.Published follows the wall clock
-		g.oldest = earlier(g.oldest, published)
+		g.oldest = deadline.Earlier(g.oldest, published)
 		if m.TTL > 0 {
-			g.expires = earlier(g.expires, published.Add(m.TTL))
+			g.expires = deadline.Earlier(g.expires, published.Add(m.TTL))
 		}
 	}
 	g.updateLag(log.Now())
@@ -123,14 +124,6 @@ func (g *Gauge) updateLag(now time.Time) {
 	if g.Count > 0 {
 		g.Lag = now.Sub(g.oldest)
 	}
-}
-
-// earlier returns the earlier of two times. It ignores known if that is zero.
-func earlier(known, t time.Time) time.Time {
-	if known.IsZero() || t.Before(known) {
-		return t
-	}
-	return known
 }
 
 // open creates the cursor if necessary. It returns false if the count has ended.

@@ -3,6 +3,7 @@ package disk
 import (
 	"time"
 
+	"hearsay/internal/core/deadline"
 	"hearsay/internal/core/kv/valuefile"
 	"hearsay/internal/core/segment"
 )
@@ -102,13 +103,5 @@ func (w *Writer) deadline() time.Time {
 	if w.files == nil {
 		return at
 	}
-	return sooner(at, w.files.Deadline())
-}
-
-// sooner returns the earlier of two deadlines. The zero time means never.
-func sooner(a, b time.Time) time.Time {
-	if a.IsZero() || !b.IsZero() && b.Before(a) {
-		return b
-	}
-	return a
+	return deadline.Earlier(at, w.files.Deadline())
 }

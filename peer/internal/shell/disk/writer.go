@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"hearsay/internal/core/deadline"
 	"hearsay/internal/core/kv/valuefile"
 	"hearsay/internal/core/segment"
 	"hearsay/internal/core/send/outbox"
@@ -160,7 +161,7 @@ func (w *Writer) Run(stop <-chan struct{}, drain, drainValues func() (more bool)
 		w.watchdog.end()
 		w.gather(last, timer)
 		timer.Stop()
-		if at := sooner(w.deadline(), auditAt); !at.IsZero() {
+		if at := deadline.Earlier(w.deadline(), auditAt); !at.IsZero() {
 			timer.Reset(max(time.Nanosecond, at.Sub(w.now())))
 		}
 		select {
