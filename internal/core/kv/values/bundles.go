@@ -6,7 +6,7 @@ import (
 )
 
 // Peers store the dictionary that compresses readers' positions as values (package bundle). Like the roster's records, these
-// values do not count toward the users' limits or the statistics, and are not republished.
+// values do not count toward the users' limits or the statistics.
 
 const (
 	// BundleTopics is the topic prefix of the bundles.

@@ -29,7 +29,7 @@ type Message struct {
 	Transient bool // the message stays in memory for 30 seconds, is never saved to disk, and advances no position
 	Kept      bool // the message sets its topic's value, or deletes the value if Text is empty
 	Current   bool // the message is a value from the table, and not the next message of its publisher
-	Copy      bool // the message only republishes a kept value; see Reader.Raw
+	Copy      bool // the message only republishes a kept value, as in old logs; see Reader.Raw
 	early     bool // the reader has yet to receive messages that are older than this one
 	expired   bool // the message is the deletion that replaced a value when its TTL ended
 

@@ -44,8 +44,8 @@ type skipped struct {
 	published time.Duration
 }
 
-// Raw makes r receive exactly the messages that the peer has accepted. They include republished
-// copies of values, and superseded values. r receives nothing from the table of values.
+// Raw makes r receive exactly the messages that the peer has accepted. They include superseded
+// values, and the copies of values that old logs contain. r receives nothing from the table of values.
 func (r *Reader) Raw() { r.selection.raw = true }
 
 // CatchUp makes r receive the current values after its backlog of messages, not before. A reader

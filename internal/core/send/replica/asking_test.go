@@ -28,7 +28,7 @@ func TestOnlyANeighborThatStaysIsAskedAndCounted(t *testing.T) {
 		notes        []wire.Note
 		copy, onDisk bool
 	}{
-		"an earlier release":      {addr, nil, false, false},
+		"before its first note":   {addr, nil, false, false},
 		"a peer that only sends":  {netip.AddrPort{}, []wire.Note{can, disk}, false, false},
 		"a visitor":               {addr, []wire.Note{{Kind: wire.NoteCan, Count: wire.CanOnlyVisit}}, false, false},
 		"a peer":                  {addr, []wire.Note{can}, true, false},

@@ -14,8 +14,7 @@
 //	holds  PUBLISHER LAST COUNT   I have each of them, synced if I have a data folder
 //	behind AGE                    I have received messages in the last second, and the newest is this old
 //
-// COUNT is sent in the note's Age field. Releases before 0.5 ignore all three notes, so they relay messages but never count as
-// a copy. Release 0.5 never sends "behind", so a caller does not extend its wait for such a neighbor.
+// COUNT is sent in the note's Age field.
 //
 // # Commits
 //

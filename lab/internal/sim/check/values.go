@@ -146,7 +146,7 @@ func (p *play) loaded() bool {
 	return p.w.Failed() == nil && p.whole()
 }
 
-// still checks that values cause no work once all peers have them: no anti-entropy round, and no republished copy.
+// still checks that values cause no anti-entropy round once all peers have them.
 func (p *play) still() bool {
 	p.w.Armed.Note("restless", true)
 	work := uint64(math.MaxUint64)
@@ -155,6 +155,6 @@ func (p *play) still() bool {
 		if work = p.w.ValueWork(); work == before {
 			return nil
 		}
-		return &sim.Violation{Rule: "restless", What: "peers still exchange or copy values, though all have the same"}
+		return &sim.Violation{Rule: "restless", What: "peers still exchange values, though all have the same"}
 	})
 }
