@@ -99,6 +99,7 @@ func inOneMesh(t *testing.T, b builds) {
 		doctorAmongOldPeers(t, old, current, keyFile)
 	})
 	b.upgrade(t, "rolling upgrade with data folders and values", rollingUpgradeWithFolders)
+	b.upgrade(t, "rolling upgrade with a group, sessions and a bridge", aShopIsUpgradedUnderTraffic)
 	b.upgrade(t, "rolling upgrade of values that no log has", valuesOutliveTheLogs)
 	b.upgrade(t, "rolling upgrade of both ends of a bridge", bridgeEndsUpgradeInTurn)
 	beside(t, "the doctor among old peers", func(t *testing.T) { doctorAmongOldPeers(t, old, current, "") })
