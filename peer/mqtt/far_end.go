@@ -41,9 +41,6 @@ type farEnd struct {
 	// Only the sender goroutine accesses it.
 	waiting gate.Comparison
 
-	// resends schedules further resyncs for a site that may not repair outdated values. Only the sender goroutine accesses it.
-	resends resends
-
 	atEnd bool // The feed had reached the end of the log when the sender last checked.
 }
 
@@ -53,6 +50,9 @@ func (c *client) openFarEnd(connect, connack *packet.Packet) error {
 	far := convert.UserText(connect.Properties, convert.SiteProperty)
 	if !gate.IsSiteName(far) {
 		return nil
+	}
+	if convert.UserText(connect.Properties, convert.RepairsProperty) == "" {
+		return c.refuseOldBridge()
 	}
 	here, err := s.gate.SiteName(c.ctx, s.log)
 	if err != nil {
@@ -69,9 +69,6 @@ func (c *client) openFarEnd(connect, connack *packet.Packet) error {
 	}
 	if runs, ok := lineage.Parse(convert.UserText(connect.Properties, convert.LineageProperty)); ok {
 		f.reader.own = runs.String()
-	}
-	if f.reader.own == "" && convert.UserText(connect.Properties, convert.RepairsProperty) == "" {
-		f.resends.begin(time.Now())
 	}
 	if s.hasOtherSite(c, f.names) {
 		s.bridgeRefusal.Set(fmt.Sprintf("two sites have the bridge ID %.64q, and the second, at %v, is refused", c.id, c.socket.raw.RemoteAddr()), gate.SharedIDRemedy)
@@ -93,6 +90,15 @@ func (c *client) openFarEnd(connect, connack *packet.Packet) error {
 	f.ingress.Start(c.ctx, &s.wg, c.end)
 	c.outbound.farEnd = f
 	return nil
+}
+
+// refuseOldBridge refuses a bridge that does not promise to repair outdated values, which would then stay at its site.
+// The reason code must not be a general one: after that, the bridge would connect again as an ordinary client.
+func (c *client) refuseOldBridge() *refusal.Error {
+	const remedy = "upgrade the peers that run that bridge to release 0.10.0 or later"
+	text := fmt.Sprintf("the bridge %.64q is of a release that is too old", c.id)
+	c.server.bridgeRefusal.Set(fmt.Sprintf("%s, and is refused at %v", text, c.socket.raw.RemoteAddr()), remedy)
+	return refusal.New(refusal.CauseUnsupported, bridging.Banned, "%s: %s", text, remedy).WarnedAs(doctor.BridgeRefused)
 }
 
 // tickFarEnd wakes the sender for another site's bridge regularly, until the connection ends. The
@@ -200,7 +206,7 @@ func (s *sender) tendFarEnd() {
 	o := &s.outbound
 	f := o.farEnd
 	o.mu.Lock()
-	due := f.resends.take(time.Now(), &f.waiting) || f.due
+	due := f.due
 	f.due = false
 	o.mu.Unlock()
 	unreported := s.missed > 0 || s.gap

@@ -15,7 +15,6 @@ import (
 	"hearsay/internal/nightly"
 	"hearsay/internal/testkit"
 	"hearsay/peer/api"
-	"hearsay/peer/mqtt/internal/convert"
 	"hearsay/peer/mqtt/internal/gate"
 	"hearsay/peer/mqtt/internal/transport"
 	"hearsay/peer/node"
@@ -168,36 +167,25 @@ func TestAnIdleConnectionKeepsItsBudgetHoweverMuchIsStored(t *testing.T) {
 	}
 }
 
-func TestOnlyABridgeThatMayNotRepairValuesGetsThemAgainAndSeldom(t *testing.T) {
+func TestABridgeGetsAnUnchangedValueOnce(t *testing.T) {
 	testkit.Slow(t)
-	site := convert.UserProperty(convert.SiteProperty, "AAAAAAAA")
-	for release, c := range map[string]struct {
-		introduction packet.Properties
-		want         string
-	}{
-		"0.6.0":    {packet.Properties{site}, "[0 1 5 21]"},
-		"0.7.0":    {packet.Properties{site, convert.UserProperty(convert.LineageProperty, "AAAAAAAA 0 AAAAAAAA")}, "[0]"},
-		"this one": {gate.Introduction("AAAAAAAA", nil, lineage.Lineage{}), "[0]"},
-	} {
-		withLAN(t, 1, func(l *lan) {
-			office := l.peers[0]
-			office.keep("prices/tea", "3")
-			bridge := office.connect("shop", func(p *packet.Packet) { p.Properties = c.introduction })
-			bridge.subscribe(1, "prices/#")
-			var minutes []int
-			for minute := range 22 {
-				time.Sleep(30 * time.Second)
-				for range len(bridge.messages) {
-					bridge.write(&packet.Packet{Type: packet.Puback, ID: (<-bridge.messages).ID})
-					minutes = append(minutes, minute)
-				}
-				time.Sleep(30 * time.Second)
+	withLAN(t, 1, func(l *lan) {
+		office := l.peers[0]
+		office.keep("prices/tea", "3")
+		bridge := office.connect("shop", func(p *packet.Packet) { p.Properties = gate.Introduction("AAAAAAAA", nil, lineage.Lineage{}) })
+		bridge.subscribe(1, "prices/#")
+		count := 0
+		for range 12 {
+			time.Sleep(30 * time.Second)
+			for range len(bridge.messages) {
+				bridge.write(&packet.Packet{Type: packet.Puback, ID: (<-bridge.messages).ID})
+				count++
 			}
-			if got := fmt.Sprint(minutes); got != c.want {
-				l.t.Errorf("a bridge of release %s gets the value in the minutes %s, want %s", release, got, c.want)
-			}
-		})
-	}
+		}
+		if count != 1 {
+			l.t.Errorf("the bridge gets the value %d times", count)
+		}
+	})
 }
 
 func TestABridgeCountsTheBytesOfEachDirection(t *testing.T) {

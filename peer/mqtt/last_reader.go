@@ -10,7 +10,7 @@ import (
 // lastReader records which bridge last acknowledged a message in a session.
 // A bridge is identified by the lineage of its data folder; see package lineage.
 type lastReader struct {
-	own   string      // The lineage of this connection's bridge. It is empty for release 0.6.0, and for a peer without a data folder.
+	own   string      // The lineage of this connection's bridge. It is empty for a peer without a data folder.
 	prior string      // The lineage that the session had when this connection began.
 	took  atomic.Bool // This connection has acknowledged an unretained message from the log.
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/log/crossing"
+	"hearsay/internal/core/mqtt/lineage"
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/nightly"
 	"hearsay/internal/testkit"
@@ -23,7 +24,7 @@ import (
 	"hearsay/peer/node"
 )
 
-// setAndHold sets a value at the writing site. It returns the write that a paused peer of release 0.6.0 makes when it resumes and
+// setAndHold sets a value at the writing site. It returns a write like the one that a paused peer makes when it resumes and
 // finds that value in its socket. That write names no writer, so only a new comparison repairs it.
 func (d direction) setAndHold(name, text string) node.Post {
 	d.from.keep(d.topic+name, text)
@@ -92,7 +93,7 @@ func TestALateValueFromAnotherSiteIsRepairedWithoutAConnection(t *testing.T) {
 		l.cut(l.peers[0])
 		bring := func(p *peer, version int, texts map[string]string) {
 			bridge := p.connect("shop", func(p *packet.Packet) {
-				p.Properties = packet.Properties{convert.UserProperty(convert.SiteProperty, "AAAAAAAA")}
+				p.Properties = gate.Introduction("AAAAAAAA", nil, lineage.Lineage{})
 			})
 			defer bridge.leave()
 			trail := convert.UserProperty(convert.FromProperty, fmt.Sprintf("0123456789abcdef0123456789abcdef.1.%d 0 till AAAAAAAA %[1]d", version))

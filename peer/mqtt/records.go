@@ -75,7 +75,7 @@ func (s *Server) followRecords(now time.Time) {
 	// Some topics were removed from the table without a tombstone, so the loop above has missed them. Check every indexed topic.
 	r.erased = s.gate.Table.Erased()
 	for e := range r.board.Entries() {
-		if strings.HasPrefix(e.Key, wills.Topics) && s.gate.Table.Get(e.Key) == nil {
+		if s.gate.Table.Get(e.Key) == nil {
 			r.board.Remove(now, e.Key)
 		}
 	}

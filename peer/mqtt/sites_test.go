@@ -17,11 +17,13 @@ import (
 
 	"hearsay/internal/core/log/crossing"
 	"hearsay/internal/core/mqtt/bridging"
+	"hearsay/internal/core/mqtt/lineage"
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/core/wire"
 	"hearsay/internal/nightly"
 	"hearsay/internal/testkit"
 	"hearsay/peer/mqtt/internal/convert"
+	"hearsay/peer/mqtt/internal/gate"
 	"hearsay/peer/node"
 )
 
@@ -417,7 +419,7 @@ func TestAMessageEntersNoSiteThatItHasLeftNorTooMany(t *testing.T) {
 	withLAN(t, 1, func(l *lan) {
 		office := l.peers[0]
 		bridge := office.connect("shop", func(p *packet.Packet) {
-			p.Properties = packet.Properties{convert.UserProperty(convert.SiteProperty, "AAAAAAAA")}
+			p.Properties = gate.Introduction("AAAAAAAA", nil, lineage.Lineage{})
 		})
 		for sites, want := range map[string]packet.Reason{
 			"AAAAAAAA": packet.Success,

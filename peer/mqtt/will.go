@@ -322,12 +322,8 @@ func (s *Server) tendWills() {
 		a := &actions[i]
 		// Recover the client ID for logs and traces. For a very long ID, the name has only a hash, and client stays empty.
 		client, _ := url.PathUnescape(strings.TrimPrefix(a.Name, sessions.Tokens))
-		switch {
-		case a.Publish && !s.sendWill(s.ctx, &a.Record, a.Began, client, [outbox.Lanes]node.Receipt{}):
-		case strings.HasPrefix(a.Key, wills.Topics):
+		if !a.Publish || s.sendWill(s.ctx, &a.Record, a.Began, client, [outbox.Lanes]node.Receipt{}) {
 			s.gate.DeleteValue(s.ctx, a.Key, a.Stamp)
-		default:
-			s.gate.OnLoop(func(now time.Time) { s.records.board.Remove(now, a.Key) })
 		}
 	}
 }

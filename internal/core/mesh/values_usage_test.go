@@ -32,7 +32,7 @@ func TestAFullTableNamesWhatFillsIt(t *testing.T) {
 	for prefix, want := range map[string]string{
 		"prices/":          "262144 bytes: raise --value-bytes on all peers, or delete values",
 		sessions.Topics:    "persistent MQTT sessions take 99% of it: list abandoned sessions with `hearsay readers --kind mqtt",
-		sessions.OldTopics: "copies of MQTT sessions for release 0.4.0 take 99% of it",
+		sessions.OldTopics: "copies of MQTT sessions from an earlier release take 99% of it",
 		lag.Prefix:         "named readers take 99% of it: list abandoned readers with `hearsay readers --kind reader",
 		group.Prefix:       "consumer groups take 99% of it: list abandoned groups with `hearsay readers --kind group",
 		wills.Topics:       "MQTT wills take 99% of it: raise --value-bytes on all peers",

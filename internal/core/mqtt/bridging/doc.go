@@ -4,7 +4,7 @@
 // # Terms
 //
 //	site        one mesh. It has a random name, in a hidden value. Parts of a mesh that began apart give it several
-//	far end     the broker that a bridge dials: a peer of another site, or a foreign one, which includes a peer of release 0.5
+//	far end     the broker that a bridge dials: a peer of another site, or a foreign one
 //	trail       a message's first publisher, and the sites that it has left
 //	comparison  all values and deletions of a direction, which are sent on each connection
 //	pass        the far end acknowledges a message

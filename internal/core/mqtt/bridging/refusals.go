@@ -9,13 +9,15 @@ import (
 // These reason codes come only from other brokers. A hearsay peer never sends them (MQTT 5, section 2.4).
 const (
 	serverBusy         packet.Reason = 0x89
-	banned             packet.Reason = 0x8A
 	rateTooHigh        packet.Reason = 0x96
 	retainNotSupported packet.Reason = 0x9A
 	qosNotSupported    packet.Reason = 0x9B
 	useAnotherServer   packet.Reason = 0x9C
 	serverMoved        packet.Reason = 0x9D
 )
+
+// Banned is MQTT's reason code "banned". A peer sends it to a bridge of a release that is too old.
+const Banned packet.Reason = 0x8A
 
 // ConnectAgain is MQTT's reason code "maximum connect time". A peer sends it to make a bridge reconnect immediately.
 const ConnectAgain packet.Reason = 0xA0
@@ -77,7 +79,7 @@ var meanings = map[packet.Reason]string{
 	packet.NotAuthorized:    "the far end's ACL does not allow that",
 	packet.Unavailable:      "it is not ready",
 	serverBusy:              "it is busy",
-	banned:                  "it has banned this client",
+	Banned:                  "it has banned this client",
 	packet.ShuttingDown:     "it is stopping",
 	packet.KeepAliveTimeout: "its keep-alive timeout has expired",
 	packet.TakenOver:        "another connection has the same client ID: give each site its own --bridge-id, give all peers of a site the same addresses or --bridge-name, or repair this site's partition",

@@ -165,8 +165,7 @@ func (d *dialer) resolve(ctx context.Context) (targets []target, causes []string
 			targets = append(targets, direct...)
 			continue
 		}
-		// Also try a direct connection, so that an upgrade does not break a working bridge.
-		// Release 0.6.0 ignored HTTPS_PROXY and dialed directly, and many proxies refuse port 8883.
+		// Also try a direct connection, because many proxies refuse port 8883.
 		if a.Transport == transport.OverTLS {
 			targets = append(targets, target{Address: a, dialAt: a.HostPort, fallback: true})
 		}

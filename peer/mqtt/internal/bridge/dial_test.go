@@ -64,11 +64,11 @@ func TestAProxyIsBypassedLastUnlessTheBridgeReturnsThatWay(t *testing.T) {
 	}
 }
 
-func TestTheRefusalByAnOldPeerIsNotTakenForThatOfAForeignBroker(t *testing.T) {
-	// These are the words of release 0.6.0.
-	old := refusal.New(refusal.CauseUnsupported, packet.Unacceptable, "the bridge is of this very site: give it another address")
-	if (&connectRefusal{old.Reason, old.Properties()}).mayBlameUserProperties() {
-		t.Error("the refusal by a peer of release 0.6.0 is taken for that of a foreign broker")
+func TestTheRefusalByAPeerIsNotTakenForThatOfAForeignBroker(t *testing.T) {
+	// These are the words of every release.
+	own := refusal.New(refusal.CauseUnsupported, packet.Unacceptable, "the bridge is of this very site: give it another address")
+	if (&connectRefusal{own.Reason, own.Properties()}).mayBlameUserProperties() {
+		t.Error("the refusal by a peer is taken for that of a foreign broker")
 	}
 }
 

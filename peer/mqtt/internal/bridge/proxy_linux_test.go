@@ -182,7 +182,6 @@ func TestAFailureOfTheProxyIsExplainedWithoutItsPassword(t *testing.T) {
 	}
 }
 
-// Release 0.6.0 ignored HTTPS_PROXY.
 func TestATLSBridgeThatTheProxyRefusesConnectsDirectlyAndSaysSo(t *testing.T) {
 	cert, key := mqtttest.SelfSigned(t, farName)
 	_, addr := startOffice(t, transport.OverTLS, cert, key)

@@ -12,7 +12,7 @@ import (
 const (
 	SiteProperty    = "hearsay-site"    // In CONNECT and CONNACK: the name of the sender's site. If the site has several names, CONNECT lists them all.
 	SessionProperty = "hearsay-session" // In CONNACK: a number that changes when the session is new, or another site has used it.
-	RepairsProperty = "hearsay-repairs" // In CONNECT: the bridge's site repairs outdated values itself; see gate/outdated.go.
+	RepairsProperty = "hearsay-repairs" // In CONNECT: the bridge's site repairs outdated values itself; see gate/outdated.go. A peer refuses a bridge without it.
 	FromProperty    = "hearsay-from"    // The message's original publisher, and the sites that it has passed through.
 	TraceProperty   = "hearsay-trace"   // The span that published the message at the previous site.
 	CurrentProperty = "hearsay-current" // Marks a retained message that is resent after connecting, and is not a new write.

@@ -21,9 +21,7 @@ import (
 //     The Writer has the version from the original site. A third-party broker has no versions,
 //     so the bridge numbers its connections and their messages instead.
 //  2. If an outdated value from another site remains anyway, peer B ends the bridge's connection.
-//     The next connection resends all values and deletions. This also works if peer A or the other site runs release 0.6.0.
-//
-// Both need peer B to be of release 0.7.0 or later. A bridge that may be older is sent all values again now and then; see resends.
+//     The next connection resends all values and deletions.
 
 // errOutdated ends a connection between two sites, so that the bridge reconnects and all retained messages are sent again.
 var errOutdated = &refusal.Error{Reason: bridging.ConnectAgain, Text: "an outdated value has arrived from a peer that was paused or partitioned, so the bridge connects again to compare values"}
