@@ -7,7 +7,6 @@ import (
 	"errors"
 	"iter"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -139,14 +138,5 @@ func TestANameIsHeldWhileItsRequestIsOpen(t *testing.T) {
 	want("released", "open")
 	if err := <-ended; !errors.Is(err, context.Canceled) {
 		t.Errorf("it ends with %v", err)
-	}
-}
-
-func TestAnEarlierPeerIsNamedAsTheCause(t *testing.T) {
-	t.Parallel()
-	peer := httptest.NewServer(http.NotFoundHandler())
-	defer peer.Close()
-	if _, err := NewClient(peer.URL).Members(t.Context(), 0); !errors.Is(err, ErrNoRequests) {
-		t.Errorf("got %v", err)
 	}
 }

@@ -10,8 +10,8 @@ import (
 )
 
 // A running peer writes two kinds of discovery file, named after its process ID, so that the same user's commands can find
-// it. A "card" has the peer's name and all its addresses. A "note" has only the name and the TCP address. Earlier releases
-// write and read only notes.
+// it. A "card" has the peer's name and all its addresses. A "note" has only the name and the TCP address. A program
+// that calls [Note] writes only that.
 const (
 	cardPrefix = "card-"
 	notePrefix = "peer-"

@@ -174,8 +174,8 @@ type Refusal struct {
 
 func (r *Refusal) Error() string { return r.text }
 
-// Unwrap returns [node.ErrIncomplete] if the peer lacks values, [errors.ErrUnsupported] if it is of a release without a
-// parameter that the request had, and else nil or an error that is not exported.
+// Unwrap returns [node.ErrIncomplete] if the peer lacks values, [errors.ErrUnsupported] if it lacks the route or a
+// parameter of the request, as a peer of an earlier release may, and else nil or an error that is not exported.
 func (r *Refusal) Unwrap() error { return r.cause }
 
 func (c *Client) refusal(resp *http.Response, body []byte) error {
@@ -192,11 +192,19 @@ func (c *Client) refusal(resp *http.Response, body []byte) error {
 		refusal.cause = node.ErrIncomplete
 	case resp.Header.Get(turnHeader) == turnLost:
 		refusal.cause = lostTurn{}
-	case resp.StatusCode == http.StatusBadRequest && unknownParameter().MatchString(e.Error):
+	case isUnsupported(resp.StatusCode, e.Error):
 		refusal.cause = errors.ErrUnsupported
-		refusal.text += "; it is of an earlier release: upgrade it"
+		refusal.text += "; if this is the address of a peer's API, that peer is of an earlier release: upgrade it"
 	}
 	return refusal
+}
+
+// isUnsupported reports whether a refusal says that the server lacks the route, the method or a parameter of a request.
+func isUnsupported(status int, text string) bool {
+	if status == http.StatusBadRequest {
+		return unknownParameter().MatchString(text)
+	}
+	return status == http.StatusNotFound || status == http.StatusMethodNotAllowed
 }
 
 // unknownParameter matches what strictQuery says, and no error that quotes a user's text.

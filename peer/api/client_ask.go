@@ -7,7 +7,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"iter"
 	"net/http"
@@ -19,9 +18,6 @@ import (
 	"hearsay/peer/internal/format/tracing"
 	"hearsay/peer/node"
 )
-
-// ErrNoRequests is wrapped in the returned error if the peer's release has no routes for requests, members and presence.
-var ErrNoRequests = errors.New("it is of an earlier release, which has no requests, members or presence: upgrade it")
 
 // lineReader reads a stream of JSON lines. It cancels the request if the peer sends nothing, not even a keep-alive, for
 // silentFor.
@@ -66,9 +62,6 @@ func (c *Client) begin(ctx context.Context, method, target string, body []byte, 
 		return resp, nil
 	}
 	defer func() { _ = resp.Body.Close() }()
-	if resp.StatusCode == http.StatusNotFound {
-		return nil, fmt.Errorf("the peer at %s: %w", c.where(), ErrNoRequests)
-	}
 	data, _ := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
 	return nil, c.refusal(resp, data)
 }

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
 	"time"
 )
 
@@ -23,13 +22,9 @@ func (c *Client) ClockAhead(ctx context.Context) (time.Duration, error) {
 	}
 	answered := time.Now()
 	_ = resp.Body.Close() // Closing a response body cannot lose data.
-	earliest, err := time.Parse(time.RFC3339Nano, resp.Header.Get(timeHeader))
-	latest := earliest
-	if err != nil { // A peer before release 0.6.0 sends only the Date header.
-		if earliest, err = http.ParseTime(resp.Header.Get("Date")); err != nil {
-			return 0, nil
-		}
-		latest = earliest.Add(time.Second)
+	theirs, err := time.Parse(time.RFC3339Nano, resp.Header.Get(timeHeader))
+	if err != nil { // A proxy may have dropped the header.
+		return 0, nil
 	}
-	return min(max(0, earliest.Sub(answered)), latest.Sub(asked)), nil
+	return min(max(0, theirs.Sub(answered)), theirs.Sub(asked)), nil
 }

@@ -17,7 +17,7 @@ import (
 // or ctx ends, so acknowledge messages before that.
 //
 // To acknowledge, call [Feed.Handled] with the total number of the feed's messages handled so far, and an empty position.
-// Each such call also counts as a heartbeat. If the peer's release is before 0.6.0, the error wraps [errors.ErrUnsupported].
+// Each such call also counts as a heartbeat.
 func (c *Client) Join(ctx context.Context, options node.GroupOptions) (*Feed, error) {
 	if options.Patience != 0 || options.SaveEvery != 0 || options.Temporary {
 		return nil, errors.New("a member that joins by the API cannot choose Patience, SaveEvery or Temporary: leave them out, or embed a node")
@@ -43,7 +43,7 @@ func (c *Client) Join(ctx context.Context, options node.GroupOptions) (*Feed, er
 	resp, err := c.getWith(f.ctx, "/subscribe", query, http.Header{})
 	if err != nil {
 		f.cancel(err)
-		return nil, c.needsTopics(err)
+		return nil, err
 	}
 	f.begin(resp)
 	return f, nil
@@ -67,7 +67,7 @@ func (f *Feed) Attempt(ctx context.Context, messages uint64) (count int, err err
 
 // Fail reports that a member of a consumer group has failed to process a message, like
 // [Feed.NoteError]. It returns how many other members could take that message over, like
-// [node.Worker.Others]. A peer of release 0.6.0 always returns 0.
+// [node.Worker.Others].
 func (f *Feed) Fail(ctx context.Context, messages uint64, text string) (others int, err error) {
 	data, err := f.post(ctx, confirmation{Messages: messages, Error: lag.NewFailure(text, time.Time{}).Text})
 	if err != nil {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptrace"
@@ -15,12 +14,8 @@ import (
 	"hearsay/peer/node"
 )
 
-// ErrNoTopics is wrapped in the returned error if the peer's release has no routes for topics, values and batches.
-var ErrNoTopics = errors.New("it is of an earlier release, which has no topics: upgrade it")
-
 // Post publishes post as one message. It ignores post.Hidden. If the message may have been
-// published despite an error, the error says so. An old peer that does not support transient
-// messages or TTLs rejects a post that uses them.
+// published despite an error, the error says so.
 //
 // traceparent is the W3C parent span of the message, or empty. The tracestate and the baggage come
 // from ctx.
@@ -29,7 +24,6 @@ func (c *Client) Post(ctx context.Context, post node.Post, traceparent string) (
 }
 
 // PostHidden is like Post, but only readers with a filter that matches the topic get the message.
-// A peer of release 0.8.0 or earlier rejects it.
 func (c *Client) PostHidden(ctx context.Context, post node.Post, traceparent string) (Published, error) {
 	query := queryOf(&post)
 	query.Set("hidden", "true")
@@ -37,15 +31,12 @@ func (c *Client) PostHidden(ctx context.Context, post node.Post, traceparent str
 }
 
 func (c *Client) postWith(ctx context.Context, query url.Values, post node.Post, traceparent string) (Published, error) {
-	path := "/messages" // Every release has this route.
+	path := "/messages"
 	if len(query) > 0 {
 		path = "/publish?" + encodeQuery(query)
 	}
 	var published Published
 	body, header, err := c.post(ctx, path, &post, traceparent, "the message")
-	if err != nil && path != "/messages" {
-		err = c.needsTopics(err)
-	}
 	if err != nil {
 		return published, err
 	}
@@ -77,7 +68,7 @@ func (c *Client) PostLines(ctx context.Context, post node.Post, ids bool, tracep
 	body, _, err := c.post(ctx, "/publish/lines?"+encodeQuery(query), &post, traceparent, "this line and the following ones")
 	if err != nil {
 		_ = json.Unmarshal(body, &batch) // Without a response, no line is known to be published.
-		return batch, c.needsTopics(err)
+		return batch, err
 	}
 	if err := json.Unmarshal(body, &batch); err != nil || batch.Count == 0 {
 		return batch, err
@@ -90,7 +81,7 @@ func (c *Client) PostLines(ctx context.Context, post node.Post, ids bool, tracep
 // "transient".
 func (c *Client) checkKind(post *node.Post, transient bool) error {
 	if post.Transient && !transient {
-		return fmt.Errorf("the peer at %s has published an event, and no transient message: check that the query reaches it, and upgrade it", c.where())
+		return fmt.Errorf("the peer at %s has published an event, and no transient message: check that the query reaches it", c.where())
 	}
 	return nil
 }
@@ -118,13 +109,4 @@ func (c *Client) post(ctx context.Context, path string, post *node.Post, tracepa
 		err = fmt.Errorf("%w; %s may still arrive", err, what)
 	}
 	return body, answered, err
-}
-
-// needsTopics converts a 404 response into an error that wraps ErrNoTopics. Use it for the routes
-// that an old peer without topics does not have, such as /publish.
-func (c *Client) needsTopics(err error) error {
-	if refusal, ok := errors.AsType[*Refusal](err); ok && refusal.Status == http.StatusNotFound {
-		return fmt.Errorf("the peer at %s: %w", c.where(), ErrNoTopics)
-	}
-	return err
 }

@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"net/http"
 	"net/url"
 	"time"
@@ -18,14 +16,14 @@ import (
 // total number of the feed's messages that were handled so far. See [node.Subscription.Handled].
 // For a member of a consumer group, see [Client.Join].
 //
-// Handled may be called up to a few seconds after Close. It does nothing if the peer is too old to
-// support acknowledgements.
+// Handled may be called up to a few seconds after Close. It does nothing if the feed takes no
+// acknowledgements.
 func (f *Feed) Handled(ctx context.Context, messages uint64, position string) error {
 	return f.confirm(ctx, confirmation{Messages: messages, Position: position})
 }
 
 // NoteError acknowledges messages like Handled, and then reports that the next message has failed. See
-// [node.Subscription.NoteError]. A peer of release 0.5.0 rejects the call.
+// [node.Subscription.NoteError].
 func (f *Feed) NoteError(ctx context.Context, messages uint64, position, text string) error {
 	text = lag.NewFailure(text, time.Time{}).Text // Shorten the text so that it fits in the request.
 	return f.confirm(ctx, confirmation{Messages: messages, Position: position, Error: text})
@@ -59,7 +57,7 @@ func (c *Client) SelectReaders(ctx context.Context, selection node.ReaderSelecti
 	defer cancel()
 	resp, err := c.get(ctx, "/readers", selectionQuery(selection))
 	if err != nil {
-		return nil, c.needsReaders(err)
+		return nil, err
 	}
 	defer func() { _ = resp.Body.Close() }()
 	var list readerList
@@ -70,7 +68,7 @@ func (c *Client) SelectReaders(ctx context.Context, selection node.ReaderSelecti
 // RemoveReader asks the peer to remove a named reader. See [node.Node.RemoveReader].
 func (c *Client) RemoveReader(ctx context.Context, name string) error {
 	_, err := c.do(ctx, http.MethodDelete, "/readers?"+encodeQuery(url.Values{"name": {name}}), nil, nil)
-	return c.needsReaders(err)
+	return err
 }
 
 // removeAllFor is how long RemoveReaders waits. A slow machine needs that long for a table of values that is full of sessions.
@@ -84,15 +82,8 @@ func (c *Client) RemoveReaders(ctx context.Context, selection node.ReaderSelecti
 	patient := http.Client{Transport: c.http.Transport}
 	body, _, err := c.doBy(ctx, &patient, http.MethodDelete, "/readers?"+encodeQuery(selectionQuery(selection)), nil, nil)
 	if err != nil {
-		return removal, c.needsReaders(err)
+		return removal, err
 	}
 	err = json.Unmarshal(body, &removal)
 	return removal, err
-}
-
-func (c *Client) needsReaders(err error) error {
-	if refusal, ok := errors.AsType[*Refusal](err); ok && refusal.Status == http.StatusNotFound {
-		return fmt.Errorf("the peer at %s is of a release before 0.5.0, and lists no readers: upgrade it (%w)", c.where(), errors.ErrUnsupported)
-	}
-	return err
 }

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -12,7 +11,7 @@ import (
 )
 
 // WaitCaughtUp blocks until the peer has caught up. See [node.Node.WaitCaughtUp]. It calls options.Progress about once a
-// second. If the peer's release is before 0.6.0, the error wraps [errors.ErrUnsupported].
+// second.
 func (c *Client) WaitCaughtUp(ctx context.Context, options node.WaitOptions) error {
 	query := url.Values{}
 	if options.AllowAlone {
@@ -31,9 +30,6 @@ func (c *Client) WaitHandedOver(ctx context.Context, options node.WaitOptions) e
 func (c *Client) wait(ctx context.Context, path string, query url.Values, report func(node.WaitProgress)) error {
 	query.Set("progress", "true")
 	l, err := c.open(ctx, http.MethodGet, path, query, nil, "")
-	if errors.Is(err, ErrNoRequests) {
-		return fmt.Errorf("the peer at %s is of a release before 0.6.0, and cannot report when it is done: upgrade it (%w)", c.where(), errors.ErrUnsupported)
-	}
 	if err != nil {
 		return err
 	}

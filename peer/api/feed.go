@@ -10,7 +10,6 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"slices"
 	"strconv"
 	"time"
 
@@ -39,7 +38,7 @@ type Line struct {
 	// Incomplete is the reason why a stream with since or until may lack messages: see
 	// [node.Subscription.Incomplete]. It is set in the line that has End. The reason "expired" is
 	// also sent in a line at the start of the stream. Whenever Incomplete is set, Warning has an
-	// explanation and advice for the user. A peer before release 0.6.0 sends neither field.
+	// explanation and advice for the user.
 	Incomplete string `json:"incomplete,omitempty"`
 	Warning    string `json:"warning,omitempty"`
 	// State reports a change in the peer's connectivity: it has no neighbor, is catching up with
@@ -71,7 +70,7 @@ type Feed struct {
 	lines   *bufio.Reader
 	parsed  Message // parsed is reused for each line, which saves an allocation.
 	clock   streamClock
-	silence *time.Timer // silence cancels ctx when it fires. It is nil if the peer sends no keep-alives.
+	silence *time.Timer // silence cancels ctx when it fires.
 }
 
 // Subscribe opens a subscription, which ends when ctx does. It always includes the messages that
@@ -83,8 +82,7 @@ func (c *Client) Subscribe(ctx context.Context, options node.ListenOptions) (*Fe
 	if options.Position != "" || options.Gap {
 		query.Set("after", options.Position)
 	}
-	history := options.History && options.Position == ""
-	if history {
+	if options.History && options.Position == "" {
 		query.Set("history", "true")
 	}
 	if options.Current {
@@ -104,25 +102,13 @@ func (c *Client) Subscribe(ctx context.Context, options node.ListenOptions) (*Fe
 		query.Set("name", options.Name)
 	}
 	f := c.newFeed(ctx)
-	silence := f.silence
-	defer silence.Stop()
+	defer f.silence.Stop()
 	if options.Current { // A peer sends nothing while it loads its values.
-		silence.Stop()
+		f.silence.Stop()
 		stop := c.watchLoad(f.ctx, f.cancel)
 		defer stop()
 	}
 	resp, err := c.getWith(f.ctx, "/subscribe", query, http.Header{confirmHeader: {strconv.FormatBool(options.Confirms)}})
-	// A peer that does not know the parameter "transient" has no transient messages, so retry
-	// without it.
-	if errors.Is(err, errors.ErrUnsupported) && options.NoTransient {
-		query.Del("transient")
-		resp, err = c.get(f.ctx, "/subscribe", query)
-	}
-	err = c.needsTopics(err)
-	if errors.Is(err, ErrNoTopics) && len(options.Topics) == 0 && !options.Current && !history && !slices.ContainsFunc([]string{"since", "until", "name"}, query.Has) {
-		f.silence = nil
-		resp, err = c.get(f.ctx, "/messages", query)
-	}
 	if err != nil {
 		f.cancel(err)
 		return nil, err
@@ -147,7 +133,7 @@ func (f *Feed) Next() (line Line, err error) {
 	if f.ctx.Err() != nil {
 		return line, context.Cause(f.ctx)
 	}
-	if f.silence != nil && !f.Ready() {
+	if !f.Ready() {
 		f.silence.Reset(silentFor)
 		defer f.silence.Stop()
 	}

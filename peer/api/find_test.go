@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Earlier releases leave only a note, in the folder of their session.
+// A program that calls Note leaves only a note, in the folder of its session.
 func TestTheLatestNoteOfAnAddressCountsAlsoFromCron(t *testing.T) {
 	usual := sessionRoot
 	t.Cleanup(func() { sessionRoot = usual })

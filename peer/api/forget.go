@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"net/url"
 	"time"
@@ -36,8 +35,5 @@ func (s *Server) forgetMember(w http.ResponseWriter, r *http.Request) {
 // [node.Node.ForgetMember].
 func (c *Client) ForgetMember(ctx context.Context, name string) error {
 	_, err := c.do(ctx, http.MethodDelete, "/members?"+encodeQuery(url.Values{"name": {name}}), nil, nil)
-	if refusal, ok := errors.AsType[*Refusal](err); ok && (refusal.Status == http.StatusNotFound || refusal.Status == http.StatusMethodNotAllowed) {
-		return fmt.Errorf("the peer at %s is of a release before 0.6.0, and lists no missing machines: upgrade it (%w)", c.where(), errors.ErrUnsupported)
-	}
 	return err
 }

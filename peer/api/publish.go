@@ -22,9 +22,7 @@ const (
 	// MaxBatchLines limits the number of lines in POST /publish/lines, and so the size of the response.
 	MaxBatchLines = 16384
 	// batchHeader is a header in the response to a single publish. It tells the client that the
-	// peer accepts batches, and of how many lines. A client cannot find that out by sending a
-	// batch: an old peer may close the connection during a long body, before the client has read
-	// the 404.
+	// peer accepts batches, and of how many lines.
 	batchHeader = "Batch-Lines"
 	// syncFor is the extra time that a publish request may wait for fsync, on top of the publish
 	// timeout publishFor. Their sum is below the client's timeout, callFor.

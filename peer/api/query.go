@@ -67,14 +67,10 @@ func strictQuery(r *http.Request) (url.Values, error) {
 
 // refuseTopics returns an error if a request to /messages has "topic" or a related parameter, which
 // that route does not support. The error recommends the route instead.
-//
-// Topics cannot be added to /messages, because an old peer would silently ignore the parameter
-// there. On the newer routes, such as /publish, an old peer answers 404.
 func refuseTopics(r *http.Request, instead string) error {
 	query := r.URL.Query()
 	names := []string{"topic", "header", "keep", "current", "deletions", "catchup", "ttl", "since", "until", "consumer_group"}
-	// Only a POST must not have these. A GET may have ?transient=false: an old peer ignores it, but
-	// has no transient messages anyway.
+	// Only a POST must not have these. A GET may have ?transient=false.
 	if r.Method == http.MethodPost {
 		names = append(names, "transient", "copies", "hidden")
 	}

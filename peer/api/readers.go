@@ -18,8 +18,7 @@ import (
 
 const (
 	// confirmHeader is the request header with which a subscriber asks to acknowledge messages
-	// manually. It is not a query parameter, because old peers reject unknown parameters. The
-	// response header streamHeader has the stream ID that the acknowledgements must name.
+	// manually. The response header streamHeader has the stream ID that the acknowledgements must name.
 	confirmHeader = "Hearsay-Confirm"
 	streamHeader  = "Hearsay-Stream"
 )

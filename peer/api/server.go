@@ -79,7 +79,7 @@ type Published struct {
 	Transient bool `json:"transient,omitempty"`
 	// Warning says that the message may not be what the request meant.
 	Warning string `json:"warning,omitempty"`
-	// NotSampled is node.Receipt.NotSampled. It comes in the header Not-Sampled, which peers before 0.7.0 do not send.
+	// NotSampled is node.Receipt.NotSampled. It comes in the header Not-Sampled.
 	NotSampled string `json:"-"`
 }
 
@@ -103,7 +103,7 @@ type Message struct {
 	From node.From `json:"from,omitzero"`
 	// Kept says that the message sets its topic's value, or deletes that if the text is empty.
 	Kept bool `json:"kept,omitempty"`
-	// Version orders the values and deletions of one topic: the greater text wins. A peer before release 0.4.0 sends none.
+	// Version orders the values and deletions of one topic: the greater text wins.
 	Version string `json:"version,omitempty"`
 	// Current says that it is a value from the peer's table, and not the next message of its publisher.
 	Current bool `json:"current,omitempty"`
@@ -127,7 +127,7 @@ type Message struct {
 	// It also marks a message that a resumed reader may have had before.
 	Late   bool   `json:"late,omitempty"`
 	Base64 string `json:"base64,omitempty"` // the text's bytes, if it is not UTF-8
-	// Traceparent names the parent for a reader's spans, as W3C Trace Context does. Peers before 0.4.0 leave it out.
+	// Traceparent names the parent for a reader's spans, as W3C Trace Context does.
 	Traceparent string `json:"traceparent,omitempty"`
 }
 

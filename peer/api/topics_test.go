@@ -3,7 +3,6 @@ package api
 import (
 	"bufio"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -200,24 +199,22 @@ func TestABatchSaysHowFarItGot(t *testing.T) {
 	}
 }
 
-func TestAPeerWithoutTopicsIsNotMistakenForOneWithThem(t *testing.T) {
+func TestEveryCallThatAPeerLacksSaysToUpgrade(t *testing.T) {
 	t.Parallel()
-	released := http.NewServeMux()
-	released.HandleFunc("/messages", func(w http.ResponseWriter, _ *http.Request) { _ = json.NewEncoder(w).Encode(Message{ID: "old"}) })
-	server := httptest.NewServer(released)
+	server := httptest.NewServer(http.NotFoundHandler())
 	defer server.Close()
 	c := NewClient(server.URL)
-	_, postErr := c.Post(t.Context(), node.Post{Topic: "a"}, "")
-	_, valuesErr := c.Values(t.Context())
-	_, filterErr := c.Subscribe(t.Context(), node.ListenOptions{Topics: []string{"a"}})
-	_, historyErr := c.Subscribe(t.Context(), node.ListenOptions{History: true})
-	for i, err := range []error{postErr, valuesErr, filterErr, historyErr} {
-		if !errors.Is(err, ErrNoTopics) {
+	ctx := t.Context()
+	_, postErr := c.Post(ctx, node.Post{Topic: "a"}, "")
+	_, valuesErr := c.Values(ctx)
+	_, feedErr := c.Subscribe(ctx, node.ListenOptions{})
+	_, joinErr := c.Join(ctx, node.GroupOptions{Name: "billing"})
+	_, membersErr := c.Members(ctx, 0)
+	_, readersErr := c.Readers(ctx)
+	for i, err := range []error{postErr, valuesErr, feedErr, joinErr, membersErr, readersErr, c.ForgetMember(ctx, "a"), c.WaitHandedOver(ctx, node.WaitOptions{})} {
+		if !errors.Is(err, errors.ErrUnsupported) || !strings.Contains(err.Error(), "upgrade") {
 			t.Errorf("call %d: %v", i, err)
 		}
-	}
-	if line := nextLine(t, subscribe(t, c, node.ListenOptions{})); line.ID != "old" {
-		t.Errorf("without a filter: %+v", line)
 	}
 }
 

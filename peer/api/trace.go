@@ -11,8 +11,7 @@ import (
 
 const (
 	// singleHeader carries node.Post.Single, which marks a message that a person sends by hand, so
-	// that tracing prefers it. It is not a query parameter, because old peers reject unknown
-	// parameters but ignore unknown headers.
+	// that tracing prefers it.
 	singleHeader = "Single-Send"
 	// sentByHeader carries a tracelabel.Sender, which gives the message's trace a title.
 	sentByHeader = "Sent-By"

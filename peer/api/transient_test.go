@@ -90,7 +90,6 @@ func TestAnOlderPeerGetsNoEventInPlaceOfATransientMessage(t *testing.T) {
 	if _, err := older.Post(t.Context(), node.Post{Transient: true}, ""); !errors.Is(err, errors.ErrUnsupported) {
 		t.Errorf("a peer that refuses gives %v", err)
 	}
-	subscribe(t, older, node.ListenOptions{NoTransient: true})
 
 	deaf := NewClient("127.0.0.1:1").By(transport(func(*http.Request) (*http.Response, error) { return respond(http.StatusOK, `{"count":1}`) }))
 	_, oneErr := deaf.Post(t.Context(), node.Post{Transient: true}, "")

@@ -125,7 +125,7 @@ func (c *Client) Snapshot(ctx context.Context, filters ...string) (Snapshot, err
 	defer stop()
 	resp, err := c.get(ctx, "/values", url.Values{"topic": filters})
 	if err != nil {
-		return Snapshot{}, c.needsTopics(err)
+		return Snapshot{}, err
 	}
 	defer func() { _ = resp.Body.Close() }()
 	snapshot := Snapshot{Alone: resp.Header.Get(valuesHeader) == valuesAlone}

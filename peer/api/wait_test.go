@@ -81,10 +81,4 @@ func TestAClientsWaitDoesNotSucceedWithoutDone(t *testing.T) {
 	if _, ok := errors.AsType[noAnswer](NewClient(cut.URL).WaitCaughtUp(context.Background(), node.WaitOptions{})); !ok {
 		t.Error("an answer that ends early counts as one")
 	}
-
-	older := httptest.NewServer(http.NotFoundHandler())
-	defer older.Close()
-	if err := NewClient(older.URL).WaitHandedOver(t.Context(), node.WaitOptions{}); !errors.Is(err, errors.ErrUnsupported) {
-		t.Errorf("at an earlier release: %v", err)
-	}
 }

@@ -14,8 +14,7 @@ import (
 )
 
 // emptyMeans lists the flags that may have an empty value, as in --name "", and describes the
-// effect for a warning. The first release (commit d6d7fa9) accepted these, so scripts may rely on
-// them.
+// effect for a warning. Scripts may rely on these.
 var emptyMeans = map[string]string{
 	"name":      "the default name is used",
 	"listen":    "links are accepted on all addresses",
@@ -30,7 +29,7 @@ var emptyMeans = map[string]string{
 }
 
 // emptyTakers lists the commands for which an empty flag value can be a warning instead of an
-// error. They are the commands of the first release (commit d6d7fa9), and doctor, which must accept
+// error. Scripts may rely on that for the first four, and doctor must accept
 // any command line of run.
 var emptyTakers = []string{"run", "send", "status", "health", "doctor"}
 

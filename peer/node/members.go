@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/internal/core/member/roll"
 	"hearsay/internal/core/send/outbox"
 )
 
@@ -40,10 +39,9 @@ type Member struct {
 	Disk *MemberDisk `json:"disk,omitempty"`
 	// Behind is the number of messages that the peer knows about but has not received yet.
 	Behind uint64 `json:"behind"`
-	// State says whether the peer has caught up. It is empty if the peer runs a release before 0.6.0.
+	// State says whether the peer has caught up.
 	State LogState `json:"state,omitempty"`
-	// Root is the ID of the root of the peer's broadcast tree. Warnings are the warnings from the peer's Status. Both are empty
-	// if the peer runs a release before 0.6.0.
+	// Root is the ID of the root of the peer's broadcast tree. Warnings are the warnings from the peer's Status.
 	Root     string    `json:"root,omitempty"`
 	Warnings []Warning `json:"warnings,omitempty"`
 	// Neighbors lists the peer's links.
@@ -56,7 +54,6 @@ type MemberLink struct {
 	Name string `json:"name"`
 	Addr string `json:"addr"`
 	// Lazy means that the link is not part of the broadcast tree, so the member does not push messages on it.
-	// It is always false if the member runs a release before 0.6.0.
 	Lazy bool `json:"lazy,omitempty"`
 }
 
@@ -70,7 +67,7 @@ type MemberDisk struct {
 type MemberList struct {
 	// Members are sorted by name. This node is one of them.
 	Members []Member `json:"members"`
-	// Silent lists the members' neighbors that did not answer. They are slow, or run a release before 0.4.0.
+	// Silent lists the members' neighbors that did not answer. They are slow or paused.
 	Silent []KnownStatus `json:"silent,omitempty"`
 	// Missing lists the machines that disappeared without a clean shutdown, sorted by name. A machine is listed until it
 	// returns, is removed with ForgetMember, or has been away for the retention time.
@@ -82,7 +79,7 @@ type MemberList struct {
 }
 
 // Members asks all reachable peers to describe themselves. It collects answers until the context's deadline, or for
-// DefaultMembersFor if the context has none. Peers that run a release before 0.4.0 do not answer.
+// DefaultMembersFor if the context has none.
 func (n *Node) Members(ctx context.Context) (MemberList, error) {
 	var own Member
 	var asked, askedByWall time.Time
@@ -122,7 +119,7 @@ func (n *Node) Members(ctx context.Context) (MemberList, error) {
 	err = n.shell.Call(context.WithoutCancel(ctx), func(now time.Time) {
 		list.addMissing(n.roster, asked, now)
 		list.addStopped(n.roster, now)
-		list.warn(n.roster.Machines())
+		list.warn()
 	})
 	list.warnOfClocks(clocks)
 	return list, err
@@ -148,19 +145,13 @@ func listMembers(heard map[string]Member) MemberList {
 }
 
 // warn adds warnings about duplicate names and about peers that did not answer.
-// The second warning advises an upgrade, because old releases never answer.
-// That advice is left out if all silent peers are in roster, since only newer releases are listed there.
-func (l *MemberList) warn(roster []roll.Machine) {
+func (l *MemberList) warn() {
 	addrs := map[string][]string{}
 	for _, m := range l.Members {
 		addrs[m.Name] = append(addrs[m.Name], m.Addr)
 	}
 	var silent []string
-	upgrade := ""
 	for _, s := range l.Silent {
-		if !slices.ContainsFunc(roster, func(m roll.Machine) bool { return m.Name == s.Name }) {
-			upgrade = "; upgrade peers of a release before 0.4.0, which neither answer nor pass the question on"
-		}
 		addrs[s.Name] = append(addrs[s.Name], s.Addr)
 		silent = append(silent, s.Name+" at "+s.Addr)
 	}
@@ -177,7 +168,7 @@ func (l *MemberList) warn(roster []roll.Machine) {
 		l.Warnings = append(l.Warnings, Warning{
 			Cause:  "no-answer",
 			Text:   "linked, and did not answer: " + strings.Join(silent, ", "),
-			Remedy: "check whether they are paused, overloaded or partitioned, or allow more time" + upgrade,
+			Remedy: "check whether they are paused, overloaded or partitioned, or allow more time",
 		})
 	}
 }

@@ -16,7 +16,7 @@ const namedClocks = 4
 // whoAnswer is the JSON payload of an answer to a Members request.
 type whoAnswer struct {
 	Member
-	// ClockMS is the time of the peer's wall clock, in Unix milliseconds. It is nil for a peer of a release before 0.7.0.
+	// ClockMS is the time of the peer's wall clock, in Unix milliseconds. It is nil if the peer has not reported it.
 	ClockMS *int64 `json:"clock_ms,omitempty"`
 }
 

@@ -9,7 +9,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"hearsay/internal/core/member/roll"
 	"hearsay/internal/nightly"
 )
 
@@ -178,15 +177,5 @@ func TestANameThatCannotBeForgottenGetsItsReason(t *testing.T) {
 	}
 	if err := new(MemberList).checkMissing("till"); !errors.Is(err, ErrNotMissing) || !strings.Contains(err.Error(), "no machine at all") {
 		t.Errorf("with none missing: %v", err)
-	}
-}
-
-func TestASilentPeerOfTheRosterNeedsNoUpgrade(t *testing.T) {
-	for name, want := range map[string]bool{"till": false, "unknown": true} {
-		list := MemberList{Silent: []KnownStatus{{Name: name}}}
-		list.warn([]roll.Machine{{Name: "till"}})
-		if len(list.Warnings) != 1 || strings.Contains(list.Warnings[0].Remedy, "upgrade") != want {
-			t.Errorf("%s: %+v", name, list.Warnings)
-		}
 	}
 }

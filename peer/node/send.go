@@ -51,7 +51,7 @@ type Post struct {
 
 	// Transient makes the message transient: it is not saved in the log on disk, and never evicts ordinary messages from the log. It
 	// is delivered at most once and in its publisher's order, and survives a network outage of a few seconds. Disconnected
-	// readers and peers of earlier releases do not receive it. With Keep, it sets the value without leaving a message in the
+	// readers do not receive it. With Keep, it sets the value without leaving a message in the
 	// history. A transient message cannot have a Key.
 	Transient bool
 	// TTL is the message's time to live, from one millisecond to wire.MaxTTL. After that time, no reader receives the message,

@@ -2,9 +2,6 @@ package consumer
 
 import (
 	"cmp"
-	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"log/slog"
 
@@ -20,8 +17,6 @@ const (
 	// lost.
 	lostWarning = "messages were lost before they could be read, or no peer can rule that out; the peer's log says why; see --retain, --retain-bytes and --data"
 )
-
-var errCannotTell = errors.New("--require-complete needs a peer of release 0.6.0 or later, since an earlier one cannot report whether a read is complete: upgrade it")
 
 // completeness tracks whether the peer has reported that this run may be missing messages. It lasts
 // across reconnects, and implements --require-complete.
@@ -79,24 +74,4 @@ func (c *completeness) logState(state node.LogState) {
 	case state == node.LogComplete:
 		c.log.Info("the peer has caught up with its neighbors", "state", state)
 	}
-}
-
-// requireAccount returns an error if the peer's release is too old to report an incomplete read.
-func requireAccount(ctx context.Context, conn *connection) error {
-	var data json.RawMessage
-	err := conn.call(ctx, func(peer *api.Client) (err error) {
-		data, err = peer.Status(ctx)
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	var status struct{ Messages struct{ State node.LogState } }
-	if err := json.Unmarshal(data, &status); err != nil {
-		return fmt.Errorf("the peer's status: %w", err)
-	}
-	if status.Messages.State == "" {
-		return errCannotTell
-	}
-	return nil
 }

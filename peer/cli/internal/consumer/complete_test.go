@@ -11,15 +11,13 @@ import (
 
 func TestAReadByTimeSaysWhenItMayLackMessages(t *testing.T) {
 	const (
-		status      = `{"messages":{"state":"complete"}}`
-		olderStatus = `{"messages":{"awaited":0}}`
-		end         = `{"end":true}` + "\n"
-		endAlone    = `{"end":true,"incomplete":"alone","warning":"no neighbor"}` + "\n"
-		expired     = `{"incomplete":"expired","warning":"too old"}` + "\n"
-		endExpired  = `{"end":true,"incomplete":"expired","warning":"too old"}` + "\n"
-		missed      = `{"missed":3}` + "\n"
-		alone       = `{"state":"alone"}` + "\n"
-		caughtUp    = `{"state":"complete"}` + "\n"
+		end        = `{"end":true}` + "\n"
+		endAlone   = `{"end":true,"incomplete":"alone","warning":"no neighbor"}` + "\n"
+		expired    = `{"incomplete":"expired","warning":"too old"}` + "\n"
+		endExpired = `{"end":true,"incomplete":"expired","warning":"too old"}` + "\n"
+		missed     = `{"missed":3}` + "\n"
+		alone      = `{"state":"alone"}` + "\n"
+		caughtUp   = `{"state":"complete"}` + "\n"
 	)
 	a, b := message("a", "p1"), message("b", "p2")
 	bounded := Config{Span: toEnd}
@@ -31,19 +29,18 @@ func TestAReadByTimeSaysWhenItMayLackMessages(t *testing.T) {
 		printed         string
 		logged, failure string // the log has the one once; empty is no warning, and no error
 	}{
-		"a whole read is silent":            {strict, []string{a + end, status}, "a ", "", ""},
+		"a whole read is silent":            {strict, []string{a + end}, "a ", "", ""},
 		"a short one warns":                 {bounded, []string{alone + a + endAlone}, "a ", "no neighbor", ""},
 		"it warns of one cause once":        {bounded, []string{expired + a + endExpired}, "a ", "too old", ""},
-		"the switch fails it, at its end":   {strict, []string{expired + a + endExpired, status}, "a ", "", "too old"},
-		"alone names the way out":           {strict, []string{a + endAlone, status}, "a ", "", "--allow-alone"},
-		"alone may be allowed":              {Config{Span: toEnd, RequireComplete: true, AllowAlone: true}, []string{a + endAlone, status}, "a ", "", ""},
-		"an expiry outlasts a reconnection": {strict, []string{expired + a, status, b + end, status}, "a b ", "trying again", "too old"},
-		"so does a loss":                    {strict, []string{missed + a, status, b + end, status}, "a b ", "missed=3", "were lost"},
-		"a count does not hide it":          {Config{Span: toEnd, RequireComplete: true, Count: 1}, []string{expired + a + b, status}, "a ", "", "too old"},
+		"the switch fails it, at its end":   {strict, []string{expired + a + endExpired}, "a ", "", "too old"},
+		"alone names the way out":           {strict, []string{a + endAlone}, "a ", "", "--allow-alone"},
+		"alone may be allowed":              {Config{Span: toEnd, RequireComplete: true, AllowAlone: true}, []string{a + endAlone}, "a ", "", ""},
+		"an expiry outlasts a reconnection": {strict, []string{expired + a, b + end}, "a b ", "trying again", "too old"},
+		"so does a loss":                    {strict, []string{missed + a, b + end}, "a b ", "missed=3", "were lost"},
+		"a count does not hide it":          {Config{Span: toEnd, RequireComplete: true, Count: 1}, []string{expired + a + b}, "a ", "", "too old"},
 		"without an end, an expiry warns":   {Config{Count: 1}, []string{expired + a}, "a ", "too old", ""},
-		"or fails at once":                  {strictWithoutEnd, []string{expired + a, status}, "", "", "too old"},
-		"as a loss does":                    {strictWithoutEnd, []string{a + missed + b, status}, "a ", "missed=3", "were lost"},
-		"an earlier release cannot tell":    {strict, []string{a + end, olderStatus}, "", "", "upgrade it"},
+		"or fails at once":                  {strictWithoutEnd, []string{expired + a}, "", "", "too old"},
+		"as a loss does":                    {strictWithoutEnd, []string{a + missed + b}, "a ", "missed=3", "were lost"},
 		"a reader logs that it is alone":    {Config{Count: 1}, []string{alone + a}, "a ", "state=alone", ""},
 		"and that its peer has caught up":   {Config{Count: 1}, []string{alone + caughtUp + a}, "a ", "has caught up", ""},
 		"unless it expects to be alone":     {Config{Count: 1, AllowAlone: true}, []string{alone + a}, "a ", "", ""},

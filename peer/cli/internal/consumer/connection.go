@@ -109,8 +109,7 @@ func (c *connection) open(ctx context.Context, options node.ListenOptions) (*api
 	}
 }
 
-// subscribe opens a feed or joins the consumer group. If the peer is older than release 0.5.0, for example after a rollback,
-// it subscribes without the reader's name. The name is needed only for the list of readers.
+// subscribe opens a feed or joins the consumer group.
 func (c *connection) subscribe(ctx context.Context, options *node.ListenOptions) (*api.Feed, error) {
 	if c.prepare != nil {
 		if err := c.prepare(ctx, c.peer.Client, options); err != nil {
@@ -121,21 +120,11 @@ func (c *connection) subscribe(ctx context.Context, options *node.ListenOptions)
 	if c.group != nil {
 		member := *c.group
 		member.StandBy = c.standBy
-		// Use StandBy only once. If this join fails, the peer may have been rolled back to a
-		// release that rejects the option.
+		// Use StandBy only once. If this join fails, the other members have their turn during the reconnect.
 		c.standBy = 0
 		return join(ctx, c.peer.Client, &member)
 	}
-	feed, err := c.peer.Client.Subscribe(ctx, *options)
-	if !errors.Is(err, errors.ErrUnsupported) || options.Name == "" {
-		return feed, err
-	}
-	nameless := *options
-	nameless.Name = ""
-	if feed, err = c.peer.Client.Subscribe(ctx, nameless); err == nil {
-		c.log.Warn("the peer is of a release before 0.5.0; the reader continues, but `hearsay readers` does not show its progress until the peer is upgraded", "name", options.Name)
-	}
-	return feed, err
+	return c.peer.Client.Subscribe(ctx, *options)
 }
 
 // call runs request, and retries it with backoff while the peer is unreachable or returns a 5xx
@@ -174,7 +163,7 @@ func (c *connection) isTemporary(err error) bool {
 	if _, ok := errors.AsType[noAnswer](err); ok && (c.wait || c.down) {
 		return true
 	}
-	return c.opened && !errors.Is(err, api.ErrNoTopics)
+	return c.opened
 }
 
 // lost logs that the peer is unreachable, once per outage.

@@ -218,24 +218,7 @@ func (c *Consumer) open(ctx context.Context) (*api.Feed, error) {
 	c.options.CatchUp = c.values.current && !c.values.pending
 	c.options.Deletions = c.values.current && len(c.values.topics) > 0
 	feed, err := c.conn.open(ctx, c.options)
-	// A peer before release 0.5.0 does not support Since, so read the history and let c.cutoff filter it.
-	if errors.Is(err, errors.ErrUnsupported) && !c.options.Since.IsZero() {
-		c.options.Since = time.Time{}
-		c.options.History = true
-		feed, err = c.conn.open(ctx, c.options)
-	}
-	if errors.Is(err, errors.ErrUnsupported) && (c.options.CatchUp || c.options.Deletions) { // a peer of release 0.3.0
-		c.options.Current = c.values.pending
-		c.options.CatchUp = false
-		c.options.Deletions = false
-		feed, err = c.conn.open(ctx, c.options)
-	}
 	c.audit.begin(c.options.Current)
-	if err == nil && c.cfg.RequireComplete {
-		if err = requireAccount(ctx, c.conn); err != nil {
-			feed.Close()
-		}
-	}
 	return feed, err
 }
 

@@ -68,7 +68,6 @@ var refusals = map[string]struct {
 	status int
 	body   string
 }{
-	"older":   {http.StatusBadRequest, `{"error":"/subscribe has no parameter \"deletions\"; it has topic"}`},
 	"loading": {http.StatusServiceUnavailable, `{"error":"this peer does not have all kept values"}`},
 }
 
@@ -110,12 +109,6 @@ func TestConversations(t *testing.T) {
 			peer:    script{feeds: []string{message("a", "p1") + message("b", "p2"), "down", message("c", "p3") + message("d", "p4")}},
 			printed: "a b c ",
 			queries: []string{"", "after=p2", "after=p2"},
-		},
-		"it does without its name while the peer is rolled back": {
-			cfg:     Config{Count: 3, Name: "billing"},
-			peer:    script{feeds: []string{message("a", "p1"), "older", message("b", "p2"), message("c", "p3")}},
-			printed: "a b c ",
-			queries: []string{"name=billing", "after=p1&name=billing", "after=p1", "after=p2&name=billing"},
 		},
 		"a notice moves the position": {
 			cfg:     Config{Count: 1},

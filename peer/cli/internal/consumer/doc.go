@@ -68,7 +68,5 @@
 //   - if the filters have changed, or a run without Current has moved the position;
 //   - after a loss ("missed" or "gap"), which may have included changes.
 //
-// A peer of release 0.3.0 sends no versions, so the consumer requests a snapshot from it only in those three cases.
-//
 // The package parses no flags, and handles no signals.
 package consumer

@@ -96,9 +96,9 @@ func TestSinceSkipsOlderMessages(t *testing.T) {
 	at := func(text, clock string) string { // virtual time begins with the year 2000
 		return fmt.Sprintf(`{"id":%q,"text":%[1]q,"time":"1999-12-31T%s:00Z"}`+"\n", text, clock)
 	}
-	peer := &script{feeds: []string{"older", at("old", "22:59") + at("a", "23:01") + at("late", "20:00") + at("b", "23:30")}}
+	peer := &script{feeds: []string{at("old", "22:59") + at("a", "23:01") + at("late", "20:00") + at("b", "23:30")}}
 	printed, err := consume(t, peer, Config{Count: 2, Span: spanSince(time.Date(1999, 12, 31, 23, 0, 0, 0, time.UTC))})
-	if err != nil || printed != "a b " || !slices.Equal(peer.queries, []string{"since=1999-12-31T23%3A00%3A00Z", "history=true"}) {
+	if err != nil || printed != "a b " || !slices.Equal(peer.queries, []string{"since=1999-12-31T23%3A00%3A00Z"}) {
 		t.Errorf("it prints %q (%v), and asks for %q", printed, err, peer.queries)
 	}
 }

@@ -129,12 +129,12 @@ func (r *reporter) tellNews() {
 	latest := r.latest.Load()
 	for range r.discards.Swap(0) {
 		if r.tell(r.lastDiscard.Load()) != nil {
-			break // The peer is gone, or too old to accept failures.
+			break // The peer is gone.
 		}
 	}
 	if failed := r.failed.Swap(nil); failed != nil {
 		r.failure = failed
-		_ = r.tell(failed) // an older peer does not accept failures
+		_ = r.tell(failed) // If the peer is gone, the consumer's read of the feed notices that.
 	}
 	if *latest != r.told && latest.messages >= r.told.messages && r.tell(latest) != nil {
 		r.wake() // retry later; if the peer is gone, the consumer's read of the feed notices that

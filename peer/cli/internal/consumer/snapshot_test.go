@@ -55,10 +55,6 @@ func TestAMirror(t *testing.T) {
 			feeds:   []string{"loading", "loading", current("x", "1", "a")},
 			printed: "a ",
 		},
-		"works with a peer that has no versions": {
-			feeds:   []string{current("x", "1", "a") + live, "older", value("p.1", "x", "a") + value("p.2", "x", "b") + value("p.3", "x", "")},
-			printed: "a b  ",
-		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var log strings.Builder

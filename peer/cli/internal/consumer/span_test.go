@@ -43,11 +43,10 @@ func TestAnAgeCountsByThePeersClock(t *testing.T) {
 		relative       bool
 		since, printed string
 	}{
-		"a peer that is behind":    {behind, true, "21:00:00", "21:30 "},
-		"a peer that is ahead":     {http.Header{"Hearsay-Time": {"2000-01-01T00:40:00Z"}}, true, "23:40:00", "23:50 "},
-		"an older one":             {http.Header{"Date": {"Fri, 31 Dec 1999 21:59:59 GMT"}}, true, "21:00:00", "21:30 "},
-		"an older one that agrees": {http.Header{"Date": {"Sat, 01 Jan 2000 00:00:00 GMT"}}, true, "23:00:00", "23:30 "},
-		"a time of day is no age":  {behind, false, "23:00:00", "23:30 "},
+		"a peer that is behind":       {behind, true, "21:00:00", "21:30 "},
+		"a peer that is ahead":        {http.Header{"Hearsay-Time": {"2000-01-01T00:40:00Z"}}, true, "23:40:00", "23:50 "},
+		"a response without the time": {http.Header{}, true, "23:00:00", "23:30 "},
+		"a time of day is no age":     {behind, false, "23:00:00", "23:30 "},
 	} {
 		var feed string
 		for _, clock := range []string{"20:30", "21:30", "23:30", "23:50"} {

@@ -53,10 +53,9 @@ func (r *run) listenAndAsk(ctx context.Context) {
 		m.SendErr = text(send())
 		r.listenForAnnouncements(ctx, group, answerFor)
 	}
-	// Announce that the doctor is leaving, because a peer of an older release has recorded it as a
-	// peer to dial.
+	// Announce that the doctor is leaving, because peers have recorded it as a peer to dial.
 	self.Leaving = true
-	_ = send() // if this fails, that peer forgets the doctor once its dials fail
+	_ = send() // if this fails, they forget the doctor once their dials fail
 }
 
 // meshTime returns the timestamp for the doctor's signed announcements. That is the local time,

@@ -7,8 +7,7 @@ import (
 	"strings"
 )
 
-// Usual is the name of the binary in a source build and in the container image. Older releases
-// use it in the commands that their error messages suggest.
+// Usual is the name of the binary in a source build and in the container image.
 const Usual = "peer"
 
 // Installed is the name of the binary in a release package. The source code uses it in the
@@ -16,10 +15,9 @@ const Usual = "peer"
 const Installed = "hearsay"
 
 // Replace replaces the program name in suggested commands, such as `hearsay keygen`, with the name by which the program was
-// invoked. The libraries that write these messages do not know that name. Older peers send `peer keygen`.
+// invoked. The libraries that write these messages do not know that name.
 func Replace(message, name string) string {
-	command := "`" + name + " "
-	return strings.NewReplacer("`"+Installed+" ", command, "`"+Usual+" ", command).Replace(message)
+	return strings.ReplaceAll(message, "`"+Installed+" ", "`"+name+" ")
 }
 
 // ReplaceInLog applies Replace to the message and the remedy of each log record. Other attributes may hold users' text, and stay as they are.

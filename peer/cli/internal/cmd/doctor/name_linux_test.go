@@ -11,9 +11,9 @@ import (
 
 func TestTheDoctorCallsTheProgramByItsName(t *testing.T) {
 	var out strings.Builder
-	report := doctor.Report{Findings: []doctor.Finding{{Text: "see `peer status`", Remedy: "use `peer passwd`"}}}
-	clitest.Must(t, new(Cmd).print(&iostreams.Streams{Out: &out, Program: "hearsay"}, &report, nil))
-	if got := out.String(); !strings.Contains(got, "`hearsay status`") || !strings.Contains(got, "`hearsay passwd`") {
+	report := doctor.Report{Findings: []doctor.Finding{{Text: "see `hearsay status`", Remedy: "use `hearsay passwd`"}}}
+	clitest.Must(t, new(Cmd).print(&iostreams.Streams{Out: &out, Program: "bus"}, &report, nil))
+	if got := out.String(); !strings.Contains(got, "`bus status`") || !strings.Contains(got, "`bus passwd`") {
 		t.Errorf("it prints %q", got)
 	}
 }

@@ -13,20 +13,16 @@ import (
 	"hearsay/peer/node"
 )
 
-// importer publishes JSON lines and counts them. If the peer supports imports, only the peer parses the lines.
+// importer publishes JSON lines and counts them. If they go through a running peer, only that peer parses them.
 type importer struct {
-	send   sender
-	probed bool // probe has already checked whether the peer supports POST /import
-	done   importline.Progress
+	send sender
+	done importline.Progress
 }
 
 // add publishes complete lines. After an error, the failed line is number done.Lines+1.
 func (im *importer) add(lines []byte) error {
 	if len(lines) == 0 {
 		return nil
-	}
-	if err := im.probe(); err != nil {
-		return err
 	}
 	if im.send.imports == nil {
 		return im.done.Import(context.Background(), lines, im.sendEach)
@@ -63,32 +59,17 @@ func (im *importer) add(lines []byte) error {
 	}
 }
 
-// probe sends an empty import to find out whether the peer supports imports. With a long body, an older peer may close the
-// connection before its 404 is read.
-func (im *importer) probe() error {
-	if im.probed || im.send.imports == nil {
-		return nil
-	}
-	im.probed = true
-	_, err := im.send.imports(nil, api.ImportOptions{})
-	if hasStatus(err, http.StatusNotFound) {
-		im.send.imports = nil
-		return nil
-	}
-	return err
-}
-
 func hasStatus(err error, status int) bool {
 	refusal, ok := errors.AsType[*api.Refusal](err)
 	return ok && refusal.Status == status
 }
 
-// sendEach publishes the posts one at a time. It is the fallback for an old peer without POST
-// /import, and for `send --once`. In the returned receipts, only the field Transient is set.
+// sendEach publishes the posts one at a time. It serves `send --once`.
+// In the returned receipts, only the field Transient is set.
 func (im *importer) sendEach(_ context.Context, posts []node.Post) (receipts []node.Receipt, err error) {
 	for _, post := range posts {
 		if post.Key != "" {
-			return receipts, errors.New("an idempotency_key needs a running peer of release 0.5 or later, which remembers it: leave --once out, or upgrade the peer")
+			return receipts, errors.New("an idempotency_key needs a running peer, which remembers it: leave --once out")
 		}
 		sent, err := im.send.one(post)
 		if err != nil {

@@ -107,7 +107,7 @@ func TestABadLineStopsTheImport(t *testing.T) {
 	sh.Refuses(exit.BadUsage, "its own topic", "send", "--import", "--keep")
 }
 
-func TestImportsGoThroughSlowAndEarlierPeers(t *testing.T) {
+func TestImportsGoThroughASlowPeer(t *testing.T) {
 	t.Parallel()
 	var mu sync.Mutex
 	var got []string
@@ -119,7 +119,7 @@ func TestImportsGoThroughSlowAndEarlierPeers(t *testing.T) {
 		defer mu.Unlock()
 		var result api.Imported
 		if len(first) > 0 {
-			got = append(got, r.URL.Query().Get("topic")+string(first))
+			got = append(got, string(first))
 			result = api.Imported{Count: 1, Set: 1}
 		}
 		if len(rest) > 0 {
@@ -129,14 +129,12 @@ func TestImportsGoThroughSlowAndEarlierPeers(t *testing.T) {
 		_ = json.NewEncoder(w).Encode(result)
 	}
 	input := setLine("a", "1") + setLine("b", "2")
-	for _, route := range []string{"/publish", "/import"} {
-		mux := http.NewServeMux()
-		mux.HandleFunc(route, takeOne)
-		server := httptest.NewServer(mux)
-		clitest.NewShell(t).Imports(input, "2 set", "--via", server.URL)
-		server.Close()
-	}
-	if want := strings.Fields("a1 b2 " + input); !slices.Equal(got, want) {
+	mux := http.NewServeMux()
+	mux.HandleFunc("/import", takeOne)
+	server := httptest.NewServer(mux)
+	defer server.Close()
+	clitest.NewShell(t).Imports(input, "2 set", "--via", server.URL)
+	if want := strings.Fields(input); !slices.Equal(got, want) {
 		t.Errorf("the peers got %q", got)
 	}
 }

@@ -2,6 +2,7 @@ package send
 
 import (
 	"bytes"
+	"encoding/json"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -10,11 +11,12 @@ import (
 	"testing"
 
 	"hearsay/internal/core/wire"
+	"hearsay/peer/api"
 	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/cli/internal/exit"
 )
 
-// sendTo runs `peer send` against an API that only records, and returns the bodies that it got.
+// sendTo runs `peer send` against an API that only records, and returns the texts of the messages that it got.
 func sendTo(t *testing.T, stdin string, args ...string) (bodies []string, code int, stderr string) {
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -22,8 +24,16 @@ func sendTo(t *testing.T, stdin string, args ...string) (bodies []string, code i
 		if err != nil {
 			t.Error(err)
 		}
-		bodies = append(bodies, string(body))
-		_, _ = io.WriteString(w, "{}")
+		before := len(bodies)
+		switch {
+		case r.URL.Path == "/publish/lines":
+			for line := range bytes.Lines(body) {
+				bodies = append(bodies, string(api.LineText(line)))
+			}
+		case r.Method == http.MethodPost:
+			bodies = append(bodies, string(body))
+		}
+		_ = json.NewEncoder(w).Encode(api.Batch{Count: len(bodies) - before})
 	}))
 	var errs bytes.Buffer
 	code = clitest.Call(append([]string{"send", "--via", server.URL}, args...), strings.NewReader(stdin), io.Discard, &errs)

@@ -75,7 +75,6 @@ func (j *joining) join(trace context.Context, keyFile *string, keep bool, copies
 		}
 		return send, fmt.Errorf("not sent: %w", err)
 	}
-	transient := false
 	pending := unacknowledged{node: n, within: j.Within}
 	send.one = func(post node.Post) (api.Published, error) {
 		post.Async = true
@@ -83,7 +82,6 @@ func (j *joining) join(trace context.Context, keyFile *string, keep bool, copies
 		if err != nil {
 			return api.Published{}, fmt.Errorf("not sent: %w", err)
 		}
-		transient = transient || receipt.Transient
 		sent := api.Published{ID: receipt.ID(), TraceID: receipt.TraceID(), Transient: receipt.Transient, NotSampled: receipt.NotSampled}
 		return sent, pending.add(&post, receipt)
 	}
@@ -96,20 +94,11 @@ func (j *joining) join(trace context.Context, keyFile *string, keep bool, copies
 		defer cancel()
 		_ = n.Flush(ctx) // Close says how many messages are left
 		if err := n.Close(); err != nil {
-			return notHandedOver(err, transient)
+			return fmt.Errorf("%w; it may still arrive, if a long-running peer has it", err)
 		}
 		return nil
 	}
 	return send, nil
-}
-
-// notHandedOver adds advice to the error of a sender that leaves before a peer has confirmed its messages.
-func notHandedOver(err error, transient bool) error {
-	err = fmt.Errorf("%w; it may still arrive, if a long-running peer has it", err)
-	if transient {
-		return fmt.Errorf("%w; if the peers are of an earlier release that takes no transient messages, upgrade them, or leave --transient out", err)
-	}
-	return err
 }
 
 // startTraces has the node's spans sent to the collector, if the environment names one.

@@ -79,13 +79,3 @@ func TestSendAgain(t *testing.T) {
 		t.Errorf("%d messages were published", n)
 	}
 }
-
-func TestAnEarlierReleaseIsOnlyAPossibleCause(t *testing.T) {
-	unsent := &node.UnsentError{}
-	if said := notHandedOver(unsent, true).Error(); !strings.Contains(said, "if the peers are of an earlier release") {
-		t.Errorf("for a transient message it says %q", said)
-	}
-	if said := notHandedOver(unsent, false).Error(); strings.Contains(said, "release") {
-		t.Errorf("for an event it says %q", said)
-	}
-}

@@ -57,10 +57,6 @@ type Cmd struct {
 	joining
 }
 
-// errNoBatches makes the caller send a line individually. The first line is always sent that way, and the response shows
-// whether the peer supports batches.
-var errNoBatches = errors.New("the peer is not known to take batches")
-
 // A sender publishes messages, through a running peer or through a node of its own.
 type sender struct {
 	one func(node.Post) (api.Published, error)
@@ -275,9 +271,6 @@ func senderThrough(ctx context.Context, client *api.Client, ids bool) sender {
 			return untilItsTurn(func() (api.Published, error) { return client.Post(ctx, post, parent) })
 		},
 		batch: func(post node.Post) (api.Batch, error) {
-			if !client.TakesBatches() {
-				return api.Batch{}, errNoBatches
-			}
 			return untilItsTurn(func() (api.Batch, error) { return client.PostLines(ctx, post, ids, parent) })
 		},
 		imports: func(lines []byte, options api.ImportOptions) (api.Imported, error) {
@@ -287,16 +280,20 @@ func senderThrough(ctx context.Context, client *api.Client, ids bool) sender {
 	}
 }
 
-// warningIfAlone returns a sender that warns after its first success if the peer has no neighbor. It does not wrap batch,
-// because the first send is never a batch.
+// warningIfAlone returns a sender that warns after its first success if the peer has no neighbor.
 func (through sender) warningIfAlone(client *api.Client, s *iostreams.Streams) sender {
 	check := sync.OnceFunc(func() { alone.Warn(client, s, "no other peer of this site gets this until one links to it") })
 	warning := through
 	warning.one = func(post node.Post) (api.Published, error) {
 		sent, err := through.one(post)
-		// Support for batches shows that the peer is of release 0.3 or later, whose status format
-		// check can read.
-		if err == nil && client.TakesBatches() {
+		if err == nil {
+			check()
+		}
+		return sent, err
+	}
+	warning.batch = func(post node.Post) (api.Batch, error) {
+		sent, err := through.batch(post)
+		if sent.Count > 0 {
 			check()
 		}
 		return sent, err

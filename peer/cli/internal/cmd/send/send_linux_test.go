@@ -88,7 +88,7 @@ func TestManyLinesKeepTheirOrderAndNumbers(t *testing.T) {
 	reader.WantOutput(want.String())
 }
 
-func TestLinesGoThroughSlowAndEarlierPeers(t *testing.T) {
+func TestLinesGoThroughASlowPeer(t *testing.T) {
 	t.Parallel()
 	var mu sync.Mutex
 	var got []string
@@ -104,23 +104,13 @@ func TestLinesGoThroughSlowAndEarlierPeers(t *testing.T) {
 		}
 		_ = json.NewEncoder(w).Encode(api.Batch{Count: 1})
 	}
-	for _, batches := range []bool{true, false} {
-		mux := http.NewServeMux()
-		mux.HandleFunc("/messages", func(w http.ResponseWriter, r *http.Request) {
-			if batches {
-				w.Header().Set("Batch-Lines", "16384")
-			}
-			takeOne(w, r)
-		})
-		if batches {
-			mux.HandleFunc("/publish/lines", takeOne)
-		}
-		server := httptest.NewServer(mux)
-		j, _ := clitest.NewShell(t).Pipe("a\nb\nc", "send", "--lines", "--via", server.URL)
-		j.WantOutput("3 sent\n")
-		server.Close()
-	}
-	if want := []string{"a", "b", "c", "a", "b", "c"}; !slices.Equal(got, want) {
+	mux := http.NewServeMux()
+	mux.HandleFunc("/publish/lines", takeOne)
+	server := httptest.NewServer(mux)
+	defer server.Close()
+	j, _ := clitest.NewShell(t).Pipe("a\nb\nc", "send", "--lines", "--via", server.URL)
+	j.WantOutput("3 sent\n")
+	if want := []string{"a", "b", "c"}; !slices.Equal(got, want) {
 		t.Errorf("the peers got %q", got)
 	}
 }

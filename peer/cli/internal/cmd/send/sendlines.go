@@ -233,10 +233,7 @@ func (l *lineSender) sendSome(lines []byte) (api.Batch, error) {
 	post := l.post
 	if l.send.batch != nil {
 		post.Text = lines
-		batch, err := l.send.batch(post)
-		if !errors.Is(err, errNoBatches) {
-			return batch, err
-		}
+		return l.send.batch(post)
 	}
 	post.Text = api.LineText(lines[:bytes.IndexByte(lines, '\n')+1])
 	published, err := l.send.one(post)

@@ -94,5 +94,5 @@ func triesAgain(err error, answered, wait bool) bool {
 	}
 	_, absent := errors.AsType[*consumer.AbsentError](err)
 	_, silent := errors.AsType[silentPeer](err)
-	return answered && !errors.Is(err, api.ErrNoRequests) || wait && (absent || silent)
+	return answered || wait && (absent || silent)
 }

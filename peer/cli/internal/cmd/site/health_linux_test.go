@@ -15,10 +15,10 @@ import (
 func TestHealthCallsTheProgramByItsName(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
-		_, _ = io.WriteString(w, "{\"status\":\"ok\",\"warning\":\"`peer listen` lists them\"}")
+		_, _ = io.WriteString(w, "{\"status\":\"ok\",\"warning\":\"`hearsay listen` lists them\"}")
 	}))
 	defer server.Close()
-	if code, got := clitest.CallAs("hearsay", "health", "--via", server.Listener.Addr().String()); code != exit.OK || got != "ok, but `hearsay listen` lists them\n" {
+	if code, got := clitest.CallAs("bus", "health", "--via", server.Listener.Addr().String()); code != exit.OK || got != "ok, but `bus listen` lists them\n" {
 		t.Errorf("it exits with %d, and prints %q", code, got)
 	}
 }

@@ -56,7 +56,7 @@ func TestAWaitSaysWhyItHasFailed(t *testing.T) {
 
 	older := httptest.NewServer(http.NotFoundHandler())
 	defer older.Close()
-	sh.Refuses(exit.Failed, "before 0.6.0", "wait", "handed-over", "--via", older.Listener.Addr().String())
+	sh.Refuses(exit.Failed, "upgrade it", "wait", "handed-over", "--via", older.Listener.Addr().String())
 
 	sh.StartPeer("ann")
 	sh.Want("no neighbor to catch up with", "wait", "caught-up", "--allow-alone")
