@@ -19,7 +19,7 @@ processors:
     spike_limit_mib: 48
   # All peers report service.name=peer, as replicas should. Jaeger colours, groups and draws its
   # dependency graph by service name alone, so here, and only for traces, each peer gets its own.
-  # That is its name, which a restart keeps. Peers before 0.4.0 report none, and get their instance ID.
+  # That is its name, which a restart keeps. A peer that reports none gets its instance ID.
   # Other services keep their names. Only a peer has hearsay.id, so only a peer gets the two attributes that are inserted from it, and
   # an update changes only an attribute that exists.
   resource/peer:

@@ -168,7 +168,7 @@ func (h *Hand) do(r *Request, reply *Reply) (err error) {
 			return err
 		}
 		return c.Close()
-	case DoPublish, DoPost, DoSend:
+	case doPublish, doPost, DoSend:
 		return h.publish(r, reply)
 	case DoAsk:
 		reply.Answer, err = h.eye.ask(h.ctx, r)

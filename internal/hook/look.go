@@ -9,7 +9,7 @@ import (
 )
 
 // looker tells events of a peer by the differences between its statuses. What comes and goes between two of them is
-// not seen. Where a status does not date a change, as that of a peer before 0.5.0, it is dated by the look.
+// not seen. Where a status does not date a change, it is dated by the look.
 type looker struct {
 	links  map[string]node.LinkStatus
 	root   string

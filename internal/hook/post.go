@@ -18,16 +18,14 @@ type Values struct {
 	More bool          `json:"more,omitempty"` // more values follow; request those after the last topic in List
 }
 
-// RequestFor returns the lab protocol request that makes a peer publish p. It uses the oldest
-// request type that can express p, so that peers of older releases understand it.
+// RequestFor returns the lab protocol request that makes a peer publish p.
 func RequestFor(p node.Post) Request {
-	if p.Transient || p.TTL != 0 || p.Hidden {
-		return Request{Do: DoSend, Topic: p.Topic, Headers: p.Headers, Keep: p.Keep, Text: p.Text, Transient: p.Transient, TTL: p.TTL, Hidden: p.Hidden}
-	}
-	if p.Topic == "" && !p.Keep && len(p.Headers) == 0 {
-		return Request{Do: DoPublish, Text: p.Text}
-	}
-	return Request{Do: DoPost, Topic: p.Topic, Headers: p.Headers, Keep: p.Keep, Text: p.Text}
+	return Request{Do: DoSend, Topic: p.Topic, Headers: p.Headers, Keep: p.Keep, Text: p.Text, Transient: p.Transient, TTL: p.TTL, Hidden: p.Hidden}
+}
+
+// IsPlain reports whether the message in r has nothing but a text.
+func (r *Request) IsPlain() bool {
+	return r.Topic == "" && len(r.Headers) == 0 && !r.Keep && !r.Transient && r.TTL == 0 && !r.Hidden
 }
 
 func (r *Request) post() node.Post {

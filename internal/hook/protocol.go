@@ -26,18 +26,22 @@ import (
 
 // The things that a lab asks for: Request.Do.
 const (
-	DoGo      = "go"      // begin, with Rules, and as a Siphoner if asked for; answered once it has begun
-	DoRules   = "rules"   // obey Rules from now on, in place of those before
-	DoProbe   = "probe"   // send Token by multicast
-	DoHeard   = "heard"   // answer who sent Token, once all of From have, or Patience is over
-	DoDial    = "dial"    // open a TCP connection to Addr within Patience, and close it
-	DoPublish = "publish" // publish Text
-	DoStatus  = "status"
-	DoRead    = "read"   // answer what the subscription of Cursor has got
-	DoPost    = "post"   // publish Text with Topic, Headers and Keep; an older peer refuses it, and would drop those from DoPublish
-	DoValues  = "values" // answer the kept values whose topics sort after Topic
-	DoSend    = "send"   // DoPost with Transient, TTL or Hidden, which an older peer would drop from that
-	DoAsk     = "ask"    // publish Text as a request with Topic and Headers, and answer its first answer within Patience
+	DoGo     = "go"    // begin, with Rules, and as a Siphoner if asked for; answered once it has begun
+	DoRules  = "rules" // obey Rules from now on, in place of those before
+	DoProbe  = "probe" // send Token by multicast
+	DoHeard  = "heard" // answer who sent Token, once all of From have, or Patience is over
+	DoDial   = "dial"  // open a TCP connection to Addr within Patience, and close it
+	DoStatus = "status"
+	DoRead   = "read"   // answer what the subscription of Cursor has got
+	DoValues = "values" // answer the kept values whose topics sort after Topic
+	DoSend   = "send"   // publish Text with Topic, Headers, Keep, Transient, TTL and Hidden
+	DoAsk    = "ask"    // publish Text as a request with Topic and Headers, and answer its first answer within Patience
+)
+
+// The lab of release 0.11.0 also sends these in place of DoSend.
+const (
+	doPublish = "publish"
+	doPost    = "post"
 )
 
 // A Hand speaks the same language, for a peer that runs already: it is a process beside the peer, in its network
@@ -98,7 +102,7 @@ type Reply struct {
 	Answer    *api.Message    `json:"answer,omitempty"` // nil if a request got none
 }
 
-// Published is the answer to DoPublish.
+// Published is the answer to DoSend.
 type Published struct {
 	ID      string `json:"id"`
 	TraceID string `json:"trace_id"`
@@ -114,7 +118,7 @@ type Event struct {
 	Reason  string        `json:"reason,omitempty"` // of link-up: out or in
 	Took    time.Duration `json:"took_ns,omitempty"`
 	Message *api.Message  `json:"message,omitempty"`
-	// Copy says that Message is a copy of a kept value, which readers do not get. An older lab counts it as the peer does.
+	// Copy says that Message is a copy of a kept value, which readers do not get. The logs of earlier releases may hold such copies.
 	Copy bool `json:"copy,omitempty"`
 }
 

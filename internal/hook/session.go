@@ -121,7 +121,7 @@ func obey(in io.Reader, out *writer, do func(*Request, *Reply) error) {
 			out.line(Line{Reply: reply})
 		}
 		switch r.Do {
-		case DoGo, DoHeard, DoDial, DoPublish, DoPost, DoStatus, DoRead, DoValues, DoSend, DoAsk:
+		case DoGo, DoHeard, DoDial, doPublish, doPost, DoStatus, DoRead, DoValues, DoSend, DoAsk:
 			go one()
 		default:
 			one()
@@ -163,7 +163,7 @@ func (s *Session) do(r *Request, reply *Reply) error {
 	case DoHeard:
 		reply.Heard = s.network.heard.wait(r.Token, r.From, r.Patience, s.end)
 		return nil
-	case DoPublish, DoPost, DoSend:
+	case doPublish, doPost, DoSend:
 		return publish(n, r, reply)
 	case DoAsk:
 		answer, err := ask(n, r)

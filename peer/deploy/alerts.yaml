@@ -78,7 +78,7 @@ groups:
         annotations:
           summary: "The peer at {{ $labels.instance }} does not answer"
           description: It has crashed or lost power, or Prometheus cannot reach it. Start it before the others' retention is over.
-      # A peer that is restarted after each crash is never down for long. Five runs are more than an upgrade and a rollback need.
+      # A peer that is restarted after each crash is never down for long. Five runs are more than an upgrade and a change of settings need.
       - alert: HearsayPeerCrashLooping
         expr: >-
           count by (job, instance, hearsay_machine) (
@@ -164,19 +164,10 @@ groups:
           description: >-
             Usually it was away, or its reader was slow, for longer than messages are kept: see --retain and --retain-bytes.
             The peer's log has the cause.
-      # The last three counters are for peers before release 0.10.0, which cannot tell a known loss from a possible one.
       - alert: HearsayMessagesPossiblyLost
         expr: >-
           increase(hearsay_losses_possible_total[10m]) > 0
           or (last_over_time(hearsay_losses_possible_total[10m]) > 0 unless last_over_time(hearsay_losses_possible_total[1d] offset 10m))
-          or (
-            increase(hearsay_reader_gaps_total[10m]) > 0
-            or (last_over_time(hearsay_reader_gaps_total[10m]) > 0 unless last_over_time(hearsay_reader_gaps_total[1d] offset 10m))
-            or increase(hearsay_bridge_missed_total[10m]) > 0
-            or (last_over_time(hearsay_bridge_missed_total[10m]) > 0 unless last_over_time(hearsay_bridge_missed_total[1d] offset 10m))
-            or increase(hearsay_mqtt_missed_total[10m]) > 0
-            or (last_over_time(hearsay_mqtt_missed_total[10m]) > 0 unless last_over_time(hearsay_mqtt_missed_total[1d] offset 10m))
-          ) unless last_over_time(hearsay_losses_possible_total[10m])
         labels: {severity: warning}
         annotations:
           summary: "A reader at {{ $labels.service_instance_id }} may have missed messages"

@@ -2,7 +2,6 @@ package site
 
 import (
 	"context"
-	"errors"
 	"sync"
 	"time"
 )
@@ -29,7 +28,6 @@ func (c *cache[T]) get(ctx context.Context, read func(context.Context) (T, time.
 	var good time.Duration
 	c.value, good, c.err = read(ctx)
 	if c.err != nil {
-		c.err = errors.New(installed(c.err.Error()))
 		good = max(time.Second, time.Since(began))
 	}
 	c.until = time.Now().Add(good)

@@ -37,7 +37,7 @@ const findingsPerCause = 4
 
 // findings returns the problems of the machines. before is the previous snapshot, or nil.
 func findings(now, before *look) []Finding {
-	return slices.Concat(cutOff(now), missing(now), warned(now), behind(now, before), mixed(now), unlisted(now), stopped(now))
+	return slices.Concat(cutOff(now), missing(now), warned(now), behind(now, before), mixed(now), stopped(now))
 }
 
 func peerDown(err error) Finding {
@@ -47,17 +47,13 @@ func peerDown(err error) Finding {
 	}
 }
 
-// warningsOf returns the warnings of member m. For a peer of an earlier release, it derives the disk warning from the disk's
-// status.
+// warningsOf returns the warnings of member m.
 func (l *look) warningsOf(m *node.Member) []node.Warning {
-	switch {
-	case m.ID == l.self.ID:
-		// A named reader that discards messages has a finding of its own.
-		return slices.DeleteFunc(slices.Clone(l.self.Warnings), func(w node.Warning) bool { return w.Cause == readerGaveUp })
-	case isOld(m) && m.Disk != nil && m.Disk.Failing:
-		return []node.Warning{{Cause: "disk-failing", Text: "messages cannot be saved", Remedy: "`hearsay health` on that machine shows the error; free some space, or repair the disk"}}
+	if m.ID != l.self.ID {
+		return m.Warnings
 	}
-	return m.Warnings
+	// A named reader that discards messages has a finding of its own.
+	return slices.DeleteFunc(slices.Clone(l.self.Warnings), func(w node.Warning) bool { return w.Cause == readerGaveUp })
 }
 
 // warned returns findings for each peer's `health` warnings and for the warnings of `members`. Peers with the same warning
@@ -103,12 +99,7 @@ func warned(l *look) (all []Finding) {
 	return all
 }
 
-// isOld reports whether a member is of a release before 0.6.0.
-func isOld(m *node.Member) bool { return m.State == "" }
-
-func isBehind(m *node.Member) bool {
-	return m.State == node.LogLoading || isOld(m) && m.Behind > 0
-}
+func isBehind(m *node.Member) bool { return m.State == node.LogLoading }
 
 // wasBehind reports whether the peer was behind in this snapshot, or did not answer in time. A missing answer counts
 // because, on a saturated link, the status request waits behind the messages that the peer is catching up on.
@@ -160,17 +151,6 @@ func mixed(l *look) []Finding {
 	}
 	return []Finding{{
 		Cause: "mixed-releases", Text: "The releases are mixed: " + strings.Join(releases[:min(len(releases), namedAtMost)], "; ") + ".", Minor: true,
-		Remedy: "Upgrade the older peers, one at a time. Peers before v0.6.0 report less to this page, and are not listed as missing if they crash.",
-	}}
-}
-
-// unlisted returns a finding if the local peer's release is too old to list missing machines.
-func unlisted(l *look) []Finding {
-	if !slices.ContainsFunc(l.Members, func(m node.Member) bool { return m.ID == l.self.ID && isOld(&m) }) {
-		return nil
-	}
-	return []Finding{{
-		Cause: "old-peer", Text: "The peer on this machine runs a release before v0.6.0, so this page lacks missing machines, links and other peers' warnings.",
-		Remedy: "Upgrade it, or watch from another machine.",
+		Remedy: "Upgrade the older peers, one at a time.",
 	}}
 }

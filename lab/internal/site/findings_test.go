@@ -44,7 +44,7 @@ func wantFindings(t *testing.T, got []Finding, want ...string) {
 }
 
 func TestFindingsOfMachines(t *testing.T) {
-	full := node.Warning{Cause: "disk-failing", Text: "messages cannot be saved: no space", Remedy: "make room (`peer health`)"}
+	full := node.Warning{Cause: "disk-failing", Text: "messages cannot be saved: no space", Remedy: "make room (`hearsay health`)"}
 	for _, c := range []struct {
 		name  string
 		fault func(*look)
@@ -72,10 +72,7 @@ func TestFindingsOfMachines(t *testing.T) {
 			l.self.Warnings = []node.Warning{full}
 			l.Members[2].Warnings = []node.Warning{full}
 		}, []string{"disk-failing: At a and c, messages cannot be saved: no space. Make room (`hearsay health`)."}},
-		{"the disk of an earlier release", func(l *look) {
-			l.Members[1] = node.Member{ID: "id-b", Name: "b", Release: "v0.5.0", Disk: &node.MemberDisk{Failing: true}}
-		}, []string{"disk-failing: At b, messages cannot be saved.", "mixed-releases: The releases are mixed: v0.5.0 on b; v0.6.0 on a and c."}},
-		{"asked through an earlier release", func(l *look) { l.Members[0].State = "" }, []string{"old-peer"}},
+		{"an earlier release", func(l *look) { l.Members[1].Release = "v0.5.0" }, []string{"mixed-releases: The releases are mixed: v0.5.0 on b; v0.6.0 on a and c."}},
 		{"asked through a peer that has no root yet", func(l *look) { l.Members[0].Root = "" }, nil},
 		{"a warning of the list", func(l *look) {
 			l.Warnings = []node.Warning{{Cause: "no-answer", Text: "linked, and did not answer: x", Remedy: "check it"}}
@@ -197,10 +194,6 @@ func TestMachinesAndLinks(t *testing.T) {
 	forward := [2]bool{true, false}
 	if want := []Link{{1, 3, forward, true}, {3, 4, forward, true}, {4, 5, forward, false}}; !slices.Equal(mesh.Links, want) {
 		t.Errorf("the links are %v, want %v", mesh.Links, want)
-	}
-	l.Members[0].State = ""
-	if link := meshOf(l, nil).Links[0]; link.Push != [2]bool{} {
-		t.Errorf("a spare link to an earlier release is %v", link)
 	}
 }
 

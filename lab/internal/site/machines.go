@@ -107,7 +107,7 @@ func linksOf(members []node.Member, machines []Machine) (links []Link) {
 		for _, neighbor := range m.Neighbors {
 			from := numbers[m.ID]
 			to := numbers[neighbor.ID]
-			pushes := !neighbor.Lazy && !isOld(&m) // An earlier release does not report whether a link is lazy.
+			pushes := !neighbor.Lazy
 			if i, known := index[[2]int{to, from}]; known {
 				links[i].Agreed = true
 				links[i].Push[1] = pushes

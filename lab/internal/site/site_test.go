@@ -1,12 +1,9 @@
 package site
 
 import (
-	"context"
-	"errors"
 	"net/http"
 	"net/http/httptest"
 	"testing"
-	"time"
 
 	"hearsay/internal/nightly"
 	"hearsay/peer/api"
@@ -28,14 +25,5 @@ func TestCommandsForThisMachineNameItsPeer(t *testing.T) {
 	New(nil, "/run/a b.sock").addVia(list)
 	if list[0].Command != "hearsay members --remove till --via='/run/a b.sock'" || list[1].Command != "systemctl status hearsay" {
 		t.Errorf("the findings are %+v", list)
-	}
-}
-
-func TestAPeersErrorNamesTheInstalledProgram(t *testing.T) {
-	_, err := new(cache[int]).get(t.Context(), func(context.Context) (int, time.Duration, error) {
-		return 0, 0, errors.New("check its links (`peer status`)")
-	})
-	if err == nil || err.Error() != "check its links (`hearsay status`)" {
-		t.Errorf("the error is %v", err)
 	}
 }

@@ -57,12 +57,8 @@ func size(bytes int64) string {
 	return fmt.Sprintf("%.1f KiB", float64(bytes)/(1<<10))
 }
 
-// installed replaces the command name `peer` in a peer's text with `hearsay`, the name under which the program is installed.
-func installed(text string) string { return strings.ReplaceAll(text, "`peer ", "`hearsay ") }
-
 // sentence turns a peer's text into a sentence, with a capital letter and a full stop.
 func sentence(text string) string {
-	text = installed(text)
 	if text == "" {
 		return ""
 	}

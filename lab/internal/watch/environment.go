@@ -28,7 +28,7 @@ func (env *environment) followNodes() {
 }
 
 // learnRetention takes the retention limits from a peer's status, because a lab that attaches to running peers does not know
-// their flags. It assumes that all peers have the same limits. Peers of earlier releases do not report their limits.
+// their flags. It assumes that all peers have the same limits. Peers of other systems report none.
 func (env *environment) learnRetention(s *node.MessageStatus) {
 	if s.RetainMS > 0 && s.RetainBytes > 0 {
 		env.cfg.Retain = time.Duration(s.RetainMS) * time.Millisecond

@@ -2,8 +2,8 @@ package watch
 
 import "hearsay/lab/internal/fleet"
 
-// Kept values (like MQTT's retained messages) differ from other messages in two ways. First, peers republish them
-// internally, and readers never see those copies. The lab's statistics exclude the copies, but the peers' own counters
+// Kept values (like MQTT's retained messages) differ from other messages in two ways. First, the logs of earlier releases may hold
+// copies of them, and readers never see those copies. The lab's statistics exclude the copies, but the peers' own counters
 // include them. Second, a reader may never receive a value that a newer value has replaced.
 
 // valueCopies counts the internal republications of kept values that one peer has sent and received since its last

@@ -184,8 +184,8 @@ func nestDials(losses, dials []step) (others []step) {
 	return others
 }
 
-// lossBefore returns the last loss that the dialling peer noticed before a dial, or nil if that peer has lost no link. The
-// status of an earlier release dates a loss only roughly, so a dial that seems to precede all losses belongs to the first.
+// lossBefore returns the last loss that the dialling peer noticed before a dial, or nil if that peer has lost no link. A
+// status may date a loss only roughly, so a dial that seems to precede all losses belongs to the first.
 func lossBefore(losses []step, dial *step) (found *step) {
 	for i := range losses {
 		loss := &losses[i]

@@ -139,8 +139,8 @@ tests:
       - {series: 'hearsay_bridge_behind_seconds{service_instance_id="behind"}', values: '0x4 90x10'}
       - {series: 'hearsay_bridge_stuck_seconds{service_instance_id="stuck"}', values: '0x4 5+60x10'}
       - {series: 'hearsay_bridge_refused_total{service_instance_id="refused"}', values: '0x5 1x9'}
-      - {series: 'hearsay_bridge_missed_total{service_instance_id="shop"}', values: '0x5 1x9'}
-      - {series: 'hearsay_mqtt_missed_total{service_instance_id="office"}', values: '0x5 1x9'}
+      - {series: 'hearsay_losses_possible_total{service_instance_id="shop"}', values: '0x5 1x9'}
+      - {series: 'hearsay_losses_possible_total{service_instance_id="office"}', values: '0x5 1x9'}
     promql_expr_test:
       - expr: count by (alertname, service_instance_id) (max_over_time(ALERTS{alertstate="firing"}[14m]))
         eval_time: 14m
@@ -340,14 +340,12 @@ tests:
       - {series: 'hearsay_reader_gaps_total{instance="unproven"}', values: '0x5 1x9'}
       - {series: 'hearsay_mqtt_missed_total{instance="unproven"}', values: '0x5 1x9'}
       - {series: 'hearsay_losses_possible_total{instance="unproven"}', values: '0x5 1x9'}
-      - {series: 'hearsay_reader_gaps_total{instance="old"}', values: '0x5 1x9'}
     promql_expr_test:
       - expr: group by (alertname, instance) (max_over_time(ALERTS{alertstate="firing"}[14m]))
         eval_time: 14m
         exp_samples:
           - {labels: '{alertname="HearsayMessagesLost", instance="proven"}', value: 1}
           - {labels: '{alertname="HearsayMessagesPossiblyLost", instance="unproven"}', value: 1}
-          - {labels: '{alertname="HearsayMessagesPossiblyLost", instance="old"}', value: 1}
   - name: work that is given up fires once
     interval: 1m
     input_series:

@@ -31,7 +31,6 @@ func (f *Fleet) giveData(o *client.ContainerCreateOptions, peer string) {
 	if f.foreign {
 		o.Config.Env = append(o.Config.Env, "PEER_DATA="+dataMount+dataName)
 	} else {
-		// use the flag, because an older peer rejects it but would silently ignore the variable
 		o.Config.Cmd = append(o.Config.Cmd, "--data="+dataMount+dataName)
 	}
 }

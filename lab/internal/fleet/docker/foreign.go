@@ -109,17 +109,17 @@ func (i *interpreter) obey(requests io.Reader, stdin io.Closer) {
 			return
 		}
 		reply := &hook.Reply{ID: r.ID}
-		switch r.Do {
-		case hook.DoPublish:
+		switch {
+		case r.Do == hook.DoSend && r.IsPlain():
 			select {
 			case i.toPeer <- r:
 				continue
 			default:
 				reply.Error = i.name + " does not read its standard input"
 			}
-		case hook.DoPost, hook.DoValues:
+		case r.Do == hook.DoSend, r.Do == hook.DoValues:
 			reply.Error = fleet.ErrNoTopics.Error()
-		case hook.DoStatus:
+		case r.Do == hook.DoStatus:
 			reply.Error = i.name + " belongs to another system, and reports no status"
 		}
 		i.tell(hook.Line{Reply: reply})

@@ -39,7 +39,7 @@ func TestInterpreter(t *testing.T) {
 		t.Fatalf("hello %+v, %v", h, err)
 	}
 	publish := func(text string) (*hook.Reply, error) {
-		return one.agent.Do(t.Context(), hook.Request{Do: hook.DoPublish, Text: []byte(text)})
+		return one.agent.Do(t.Context(), hook.Request{Do: hook.DoSend, Text: []byte(text)})
 	}
 	go publish("one: of two")
 	if line, err := one.reads.ReadString('\n'); err != nil || line != "one: of two\n" {
