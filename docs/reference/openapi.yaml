@@ -6,9 +6,7 @@ info:
     The HTTP API of one peer. http.md has the details.
 
     It is served by TCP and on a Unix socket. The socket needs no key. By TCP, a keyed peer speaks TLS and admits only
-    clients that hold a key of its mesh. Peers of releases without topics answer 404 to /publish, /publish/lines,
-    /subscribe and /values. Releases before 0.4.0 answer 404 to /import, /ask, /members and /presence, and
-    those before 0.6.0 to the routes beneath /wait.
+    clients that hold a key of its mesh.
   license: {name: Apache 2.0, identifier: Apache-2.0}
 servers:
   - url: http://127.0.0.1:7070
@@ -295,7 +293,7 @@ paths:
         - {name: timeout, in: query, description: "How long answers are collected, from 1ms to 30s", schema: {type: string, default: 1s}}
       responses:
         "200":
-          description: The peers that have answered. Those of releases before 0.4.0 do not
+          description: The peers that have answered
           content:
             application/json:
               schema: {$ref: "#/components/schemas/MemberList"}
@@ -620,7 +618,7 @@ components:
     published:
       description: The message is published. A peer with a data folder has synced it
       headers:
-        Batch-Lines: {description: The most lines that /publish/lines takes. Absent at a peer without that route, schema: {type: integer}}
+        Batch-Lines: {description: The most lines that /publish/lines takes, schema: {type: integer}}
       content:
         application/json:
           schema: {$ref: "#/components/schemas/Published"}
@@ -838,8 +836,8 @@ components:
             bytes: {type: integer, format: int64}
             failing: {type: boolean}
         behind: {type: integer, format: int64, description: How many messages it knows of and does not have yet}
-        state: {type: string, enum: [loading, complete, alone], description: Whether it has caught up. Absent before release 0.6.0}
-        root: {type: string, description: The ID of the root that it follows. Absent before release 0.6.0}
+        state: {type: string, enum: [loading, complete, alone], description: Whether it has caught up}
+        root: {type: string, description: The ID of the root that it follows}
         warnings: {type: array, items: {$ref: "#/components/schemas/Warning"}}
         neighbors:
           type: array
