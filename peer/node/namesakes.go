@@ -13,11 +13,6 @@ import (
 // The token of a crashed machine remains for a while, and its reader may have restarted on another machine.
 //
 // So a reader that sees a second token adds data to its own, and the warning waits until two tokens have data.
-// Readers at peers of release 0.5.0 never add data. For those, the warning waits for namesakePatience, by when a stale token is gone.
-
-// namesakePatience is how long two presence tokens with one reader's name must coexist to prove that there are two readers.
-// It is longer than the token of a crashed peer can remain, in a mesh of any size.
-const namesakePatience = 30 * time.Second
 
 // watchNamesakes watches the presence tokens that have this reader's name, until ctx ends.
 func (l *listing) watchNamesakes(ctx context.Context) {
@@ -40,16 +35,10 @@ func (l *listing) followTokens(ctx context.Context, w *PresenceWatch) {
 		held.take(PresenceChange{Kind: TokenArrived, Token: t})
 	}
 	for {
-		several, proven := held.judge(time.Now())
+		several, proven := held.judge()
 		l.noteNamesakes(several, proven)
-		wait, cancel := ctx, func() {}
-		if several && !proven {
-			wait, cancel = context.WithDeadline(ctx, held.since.Add(namesakePatience))
-		}
-		changes, err := w.Next(wait)
-		timedOut := wait.Err() != nil && ctx.Err() == nil
-		cancel()
-		if err != nil && !timedOut {
+		changes, err := w.Next(ctx)
+		if err != nil {
 			return
 		}
 		for _, c := range changes {
@@ -85,7 +74,6 @@ func (l *listing) noteNamesakes(several, proven bool) {
 // namesakes tracks the presence tokens that have one reader's name.
 type namesakes struct {
 	hasData map[tokenID]bool
-	since   time.Time // since when there has been more than one token; zero otherwise
 }
 
 type tokenID struct {
@@ -105,19 +93,12 @@ func (n *namesakes) take(c PresenceChange) {
 }
 
 // judge reports whether more than one token exists (several), and whether more than one reader is known to be alive (proven).
-func (n *namesakes) judge(now time.Time) (several, proven bool) {
-	if len(n.hasData) < 2 {
-		n.since = time.Time{}
-		return false, false
-	}
-	if n.since.IsZero() {
-		n.since = now
-	}
+func (n *namesakes) judge() (several, proven bool) {
 	reacted := 0
 	for _, has := range n.hasData {
 		if has {
 			reacted++
 		}
 	}
-	return true, reacted >= 2 || now.Sub(n.since) >= namesakePatience
+	return len(n.hasData) >= 2, reacted >= 2
 }
