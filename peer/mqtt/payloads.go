@@ -1,7 +1,6 @@
 package mqtt
 
 import (
-	"bytes"
 	"context"
 	"slices"
 	"sync"
@@ -75,8 +74,8 @@ func (ps *payloadStore) find(m *node.Message, f parts.Manifest) *payload {
 	if isNew {
 		var texts [][]byte
 		p.parts, texts = ps.gate.FindParts(ps.ctx, m, hasRoom)
-		for i := range texts {
-			texts[i] = bytes.Clone(texts[i]) // The original would pin a larger buffer of the log.
+		if texts != nil {
+			p.parts.Detach(texts)
 		}
 		ps.mu.Lock()
 		p.texts = texts

@@ -122,6 +122,23 @@ func TestSlowViewersShareOneCopyUntilTheyStall(t *testing.T) {
 	})
 }
 
+func TestTheCopyOfARetainedPayloadSharesTheMemoryOfTheTable(t *testing.T) {
+	withLAN(t, 1, func(l *lan) {
+		p := l.peers[0]
+		p.connect("camera").retain("picture", pictureOf(0))
+		p.view("slow", "picture")
+		time.Sleep(time.Second)
+		var kept []byte
+		p.server.gate.OnLoop(func(time.Time) { kept = p.server.gate.Table.Get(parts.Of("picture") + "0").Text })
+		store := &p.server.payloads
+		store.mu.Lock()
+		defer store.mu.Unlock()
+		if &store.copied[0].texts[0][0] != &kept[0] {
+			l.t.Error("the first part is in memory twice")
+		}
+	})
+}
+
 func TestOnlyASlowViewerWithoutACopyIsCutWhenItsPictureLeavesTheLog(t *testing.T) {
 	withLAN(t, 1, func(l *lan) {
 		p := l.peers[0]

@@ -151,6 +151,31 @@ func TestEarlierMessagesAreFoundInTheFiles(t *testing.T) {
 	})
 }
 
+func TestASearchThatReadsOneMessageAtATimeFindsTheSame(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		m := newMesh(t, 0)
+		m.scatter(t)
+		m.restart(t) // now only the files have messages
+		p := m.anyPublisher(t)
+		later := &journal.Message{Origin: p.ID, Seq: p.Last() + 1}
+		filter := parseFilters(rapid.SampledFrom([]string{"#", "a/#", "+/y"}).Draw(t, "filter"))[0]
+		var found []journal.Message
+		for _, f := m.files.EarlierStored(later, filter, nil); f != nil; {
+			f.EndAtFirstMessage()
+			m.files.Run(f)
+			var page []journal.Message
+			if page, f = m.files.EarlierStored(later, filter, f); len(page) > 1 {
+				t.Fatalf("a page has %d messages", len(page))
+			}
+			found = append(found, page...)
+		}
+		want := earlierStored(m.files, later, filter)
+		if !slices.EqualFunc(found, want, func(a, b journal.Message) bool { return a.Seq == b.Seq }) {
+			t.Fatalf("the search finds %v, want %v", found, want)
+		}
+	})
+}
+
 // A link sends the frames of a page as they are.
 func TestPagesHaveTheFramesOfMemory(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {

@@ -178,17 +178,36 @@ func (p *Parts) Size() (size int) {
 	return size
 }
 
-// Read returns a copy of one part. It returns false if the peer no longer has that part.
+// Detach replaces the texts from FindParts, which may pin larger buffers of the log. It takes the
+// table's own text where that is the same, and otherwise makes a copy.
+func (p *Parts) Detach(texts [][]byte) {
+	for i, kept := range p.kept(0, len(texts)) {
+		if !bytes.Equal(kept, texts[i]) {
+			kept = bytes.Clone(texts[i])
+		}
+		texts[i] = kept
+	}
+}
+
+// kept returns what the table has on the topics of count parts. It may belong to another payload.
+func (p *Parts) kept(first, count int) (texts [][]byte) {
+	texts = make([][]byte, count)
+	p.gate.OnLoopInline(func(time.Time) {
+		for i := range texts {
+			if v := p.gate.Table.Get(p.prefix + strconv.Itoa(first+i)); v != nil {
+				texts[i] = v.Text
+			}
+		}
+	})
+	return texts
+}
+
+// Read returns one part, which must not be modified. It returns false if the peer no longer has it.
 func (p *Parts) Read(index int) (text []byte, ok bool) {
 	part := p.places[index]
 	isPart := func() bool { return len(text) == part.size && crc32.ChecksumIEEE(text) == part.sum }
-	p.gate.OnLoopInline(func(time.Time) {
-		if v := p.gate.Table.Get(p.prefix + strconv.Itoa(index)); v != nil {
-			text = v.Text
-		}
-	})
-	if isPart() {
-		return bytes.Clone(text), true
+	if text = p.kept(index, 1)[0]; isPart() {
+		return text, true
 	}
 	for _, m := range p.logged(context.Background(), part.origin, part.seq, 1) {
 		text = m.Text

@@ -86,7 +86,7 @@ func (f *Folder) FetchAfterEnd() bool {
 // AddEarlier returns the newest matches from both, in order, and no more than `most`. f must not be nil.
 func (f *Folder) AddEarlier(ctx context.Context, list []journal.Message, m *journal.Message, filter wire.Filter, most int) ([]journal.Message, error) {
 	var fetch *journal.Fetch
-	for found := 0; found < most; f.fetcher.Run(fetch) {
+	for found := 0; found < most; {
 		var more []journal.Message
 		step := func(time.Time) {
 			if fetch != nil {
@@ -99,9 +99,13 @@ func (f *Folder) AddEarlier(ctx context.Context, list []journal.Message, m *jour
 		}
 		list = append(list, more...)
 		found += len(more)
-		if fetch == nil {
+		if fetch == nil || found >= most {
 			break
 		}
+		if most-found == 1 {
+			fetch.EndAtFirstMessage()
+		}
+		f.fetcher.Run(fetch)
 	}
 	slices.SortFunc(list, func(a, b journal.Message) int { return cmp.Compare(a.Seq, b.Seq) })
 	list = slices.CompactFunc(list, func(a, b journal.Message) bool { return a.Seq == b.Seq })
