@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 	"time"
+	"weak"
 
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/core/mqtt/uploads"
@@ -28,13 +29,15 @@ const (
 // uploadMemory is the memory that clients share for the large packets that they send.
 type uploadMemory struct {
 	pieceSize int
-	// The pools keep a burst of large packets from outrunning the garbage collector.
-	pieces, packets sync.Pool
+	pieces    sync.Pool // It keeps a burst of large packets from outrunning the garbage collector.
 
 	mu      sync.Mutex
 	queue   uploads.Queue
 	clients map[*uploads.Upload]*client
 	ended   chan struct{} // is closed and replaced when an upload ends
+	// spare is the buffer of the last packet, for the next one of a burst. A sync.Pool would keep one
+	// for each processor, and the garbage collector would count them as in use.
+	spare weak.Pointer[[]byte]
 }
 
 // newUploadMemory returns the memory for packets above the size large. A client has that many
@@ -71,11 +74,11 @@ func (m *uploadMemory) begin(c *client, size, arrived int) *upload {
 func (u *upload) end() {
 	m := u.memory
 	u.freePieces()
-	if u.packet != nil {
-		m.packets.Put(u.packet)
-	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if u.packet != nil {
+		m.spare = weak.Make(u.packet)
+	}
 	m.queue.End(u.state)
 	delete(m.clients, u.state)
 	close(m.ended)
@@ -98,9 +101,8 @@ func (u *upload) gather(ctx context.Context, start []byte, size int) (whole []by
 			return nil, err
 		}
 	}
-	u.packet, _ = m.packets.Get().(*[]byte)
-	if u.packet == nil || len(*u.packet) < size || len(*u.packet) > 2*size {
-		u.packet = new(make([]byte, size+size/8)) // The next packet may be a little larger.
+	if u.packet = m.takeSpare(size); u.packet == nil {
+		u.packet = new(make([]byte, size))
 	}
 	whole = append((*u.packet)[:0:size], start...)
 	for _, piece := range u.pieces {
@@ -108,6 +110,18 @@ func (u *upload) gather(ctx context.Context, start []byte, size int) (whole []by
 	}
 	u.freePieces()
 	return whole[:size], u.fill(whole[arrived:size])
+}
+
+// takeSpare returns the spare buffer if it suits a packet of the given size, and otherwise nil.
+func (m *uploadMemory) takeSpare(size int) *[]byte {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	spare := m.spare.Value()
+	if spare == nil || len(*spare) < size || len(*spare) > size+size/4 {
+		return nil
+	}
+	m.spare = weak.Pointer[[]byte]{}
+	return spare
 }
 
 func (u *upload) freePieces() {
