@@ -75,8 +75,25 @@ type client struct {
 }
 
 // serve handles a client's connection until it ends.
+//
+// Keep the frames between here and the socket's Read small. The runtime shrinks the stack of an idle
+// reader from 8 to 4 KiB only if they take less than 1,248 bytes.
 func (s *Server) serve(k socket) {
-	c := &client{server: s, socket: k, began: cmp.Or(k.acceptedAt, time.Now()), version: packet.V311, maxPacket: math.MaxUint32, done: make(chan struct{})}
+	c := s.newClient(&k)
+	hungUp := make(chan bool, 1)
+	context.AfterFunc(c.ctx, func() { hungUp <- c.hangUp() })
+	err := c.connect()
+	if err == nil {
+		c.startBacklogs()
+		c.shares.update()
+		s.wg.Go(c.deliver)
+		err = c.receive()
+	}
+	c.stop(err, hungUp)
+}
+
+func (s *Server) newClient(k *socket) *client {
+	c := &client{server: s, socket: *k, began: cmp.Or(k.acceptedAt, time.Now()), version: packet.V311, maxPacket: math.MaxUint32, done: make(chan struct{})}
 	c.arrived = cmp.Or(k.queuedSince, c.began)
 	c.ctx, c.end = context.WithCancelCause(s.ctx)
 	c.out.Open(k.Conn, k.raw, &s.counts.out, func() {
@@ -90,16 +107,11 @@ func (s *Server) serve(k socket) {
 	c.will.init(c)
 	c.shares.init(c)
 	c.foreignBridge.client = c
+	return c
+}
 
-	hungUp := make(chan bool, 1)
-	context.AfterFunc(c.ctx, func() { hungUp <- c.hangUp() })
-	err := c.connect()
-	if err == nil {
-		c.startBacklogs()
-		c.shares.update()
-		s.wg.Go(c.deliver)
-		err = c.receive()
-	}
+// stop ends the connection after its last read, and cleans up. hungUp gets the result of hangUp.
+func (c *client) stop(err error, hungUp <-chan bool) {
 	c.input.socket.discard()
 	c.input.free()
 	c.input.ended.Store(true)
@@ -112,7 +124,7 @@ func (s *Server) serve(k socket) {
 	}
 	c.finish()
 	halfClosed := <-hungUp
-	s.pendingLogins.remove(k.raw)
+	c.server.pendingLogins.remove(c.socket.raw)
 	if halfClosed {
 		c.watchDisplaced()
 	}

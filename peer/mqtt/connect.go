@@ -41,6 +41,8 @@ func (c *client) connect() error {
 		err = c.takeLogin(&p)
 	}
 	if err == nil {
+		// This precedes authentication, or a later connection whose password is checked sooner would
+		// overtake this one. A wrong password delays the others only until it is checked.
 		leave := c.server.arrivals.add(c)
 		defer leave()
 		err = c.open(&p, &connack)

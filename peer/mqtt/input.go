@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"net"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -133,20 +132,19 @@ func (in *input) interrupt() {
 // be waiting in the socket, so it gets a little more time.
 func (in *input) readFirst(p *packet.Packet) error {
 	reading, stop := context.WithCancel(context.Background())
-	var watchdog sync.WaitGroup
-	defer watchdog.Wait()
-	defer stop()
-	left := time.Until(in.deadline)
-	watchdog.Go(func() {
-		expired := wait.Sleep(reading, left)
-		if expired && in.client.server.pauseDetector.wasPaused() {
-			expired = wait.Sleep(reading, pausedAfter)
-		}
-		if expired {
+	ended := make(chan struct{})
+	watchdog := time.AfterFunc(time.Until(in.deadline), func() {
+		defer close(ended)
+		if !in.client.server.pauseDetector.wasPaused() || wait.Sleep(reading, pausedAfter) {
 			in.interrupt()
 		}
 	})
-	return in.read(p)
+	err := in.read(p)
+	stop()
+	if !watchdog.Stop() {
+		<-ended
+	}
+	return err
 }
 
 // read reads one packet. The error is a refusal, or errBroken.
@@ -161,6 +159,12 @@ func (in *input) read(p *packet.Packet) error {
 		c.server.counts.in.Packets.Add(1)
 		return nil
 	}
+	return in.explain(err)
+}
+
+// explain turns the error of a read into a refusal, or errBroken.
+func (in *input) explain(err error) error {
+	c := in.client
 	if bad, ok := errors.AsType[*packet.Error](err); ok {
 		if bad.Reason == packet.TooLarge && c.accepted.Load() {
 			return tooLarge(bad.Text)

@@ -74,6 +74,13 @@ func (l *lookahead) count(change int) {
 
 // Read returns what was read ahead, and then reads from the socket.
 func (l *lookahead) Read(b []byte) (int, error) {
+	if len(l.chunks) == 0 && l.reading == nil && l.err == nil {
+		return l.socket.Read(b)
+	}
+	return l.readChunks(b)
+}
+
+func (l *lookahead) readChunks(b []byte) (int, error) {
 	if len(l.chunks) == 0 && l.reading != nil {
 		l.add(<-l.reading)
 	}

@@ -77,6 +77,7 @@ func (d *deferring) Accept() (net.Conn, error) {
 func (d *deferring) Close() error {
 	d.cancel()
 	err := d.Listener.Close()
+	d.hangUpSilent()
 	d.workers.Wait()
 	return err
 }
@@ -92,7 +93,7 @@ func (d *deferring) acceptAll() {
 		silent := d.addSilent(c)
 		d.workers.Go(func() {
 			defer func() { <-d.slots }()
-			started, err := d.awaitFirstByte(c)
+			started, err := awaitFirstByte(c)
 			evicted := !d.removeSilent(silent)
 			if err != nil || evicted || !d.pass(accepted{conn: started}) {
 				hangUp(c)
@@ -125,7 +126,18 @@ func (d *deferring) addSilent(c net.Conn) *silentConn {
 	defer d.mu.Unlock()
 	silent := &silentConn{Conn: c, acceptedAt: time.Now()}
 	d.silent = append(d.silent, silent)
+	if d.ctx.Err() != nil { // Close may have missed it.
+		hangUp(c)
+	}
 	return silent
+}
+
+func (d *deferring) hangUpSilent() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, c := range d.silent {
+		hangUp(c.Conn)
+	}
 }
 
 // removeSilent returns false if c has been evicted.
@@ -172,14 +184,12 @@ func (d *deferring) pass(next accepted) bool {
 	}
 }
 
-func (d *deferring) awaitFirstByte(c net.Conn) (net.Conn, error) {
+func awaitFirstByte(c net.Conn) (net.Conn, error) {
 	if _, secure := c.(*tls.Conn); secure {
 		return c, nil // net/http needs this type for the handshake.
 	}
-	ctx, cancel := context.WithTimeout(d.ctx, firstByteWithin)
-	defer cancel()
-	stop := context.AfterFunc(ctx, func() { hangUp(c) })
-	defer stop()
+	timeout := time.AfterFunc(firstByteWithin, func() { hangUp(c) })
+	defer timeout.Stop()
 	first := make([]byte, 1)
 	_, err := io.ReadFull(c, first)
 	return &startedConn{Conn: c, unread: first}, err

@@ -95,3 +95,22 @@ func TestNoConnectionIsClosedWhileRequestsWait(t *testing.T) {
 		}
 	})
 }
+
+func TestASilentConnectionEndsAfterItsTimeOrWithTheListener(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := make(backlog, 1)
+		l := DeferAccept(b, slog.New(slog.DiscardHandler))
+		first := b.dial(1, "")[0]
+		time.Sleep(time.Second)
+		last := b.dial(1, "")[0]
+		time.Sleep(firstByteWithin - time.Second/2)
+		if !isClosed(first) || isClosed(last) {
+			t.Errorf("the overdue connection is closed: %t, and the other: %t", isClosed(first), isClosed(last))
+		}
+		closing := time.Now()
+		_ = l.Close()
+		if took := time.Since(closing); took > 0 || !isClosed(last) {
+			t.Errorf("Close has taken %v, and the connection is closed: %t", took, isClosed(last))
+		}
+	})
+}

@@ -2,9 +2,9 @@ package web
 
 import (
 	"cmp"
-	"context"
 	"log/slog"
 	"net"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -30,40 +30,68 @@ type watchdog struct {
 	dropped atomic.Uint64
 }
 
-// start watches c until stop is called. A short connection costs only a timer.
+// start watches c until stop is called. Between its checks, a connection costs only a timer.
 func (w *watchdog) start(c net.Conn) (stop func()) {
 	conn := tcp.Of(c)
 	if conn == nil {
 		return func() {}
 	}
 	period := cmp.Or(w.period, probeEvery)
-	ctx, cancel := context.WithCancel(context.Background())
-	timer := time.AfterFunc(period, func() { w.watch(ctx, conn, period) })
-	return func() {
-		timer.Stop()
-		cancel()
+	watch := &watch{dog: w, conn: conn, period: period}
+	watch.mu.Lock()
+	defer watch.mu.Unlock()
+	watch.timer = time.AfterFunc(period, watch.check)
+	return watch.stop
+}
+
+// watch is the watchdog's state for one connection.
+type watch struct {
+	dog    *watchdog
+	conn   *net.TCPConn
+	period time.Duration
+
+	mu        sync.Mutex
+	timer     *time.Timer
+	probing   bool // The socket's options are set.
+	suspected bool // The last check found the answer overdue.
+	stopped   bool
+}
+
+func (w *watch) stop() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.stopped = true
+	w.timer.Stop()
+}
+
+func (w *watch) check() {
+	if silent, gone := w.isGone(); gone {
+		w.dog.drop(w.conn, silent)
 	}
 }
 
-func (w *watchdog) watch(ctx context.Context, c *net.TCPConn, period time.Duration) {
-	// Some systems cannot set all of these values, and keep their defaults.
-	_ = c.SetKeepAliveConfig(net.KeepAliveConfig{Enable: true, Idle: period, Interval: period, Count: silentPeriods + 1})
-	tcp.LimitBackoff(c, 2*period)
-	limit := silentPeriods * period
-	for suspected := false; ; {
-		silent, unanswered := tcp.Silence(c)
-		overdue := silent >= limit && unanswered
-		if overdue && suspected { // At the first look, the answer may have been in flight.
-			w.drop(c, silent)
-			return
-		}
-		suspected = overdue
-		select {
-		case <-time.After(max(limit-silent, period)):
-		case <-ctx.Done():
-			return
-		}
+// isGone reports whether the client's host has left. If not, it schedules the next check.
+func (w *watch) isGone() (silent time.Duration, gone bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.stopped {
+		return 0, false
 	}
+	if !w.probing {
+		// Some systems cannot set all of these values, and keep their defaults.
+		_ = w.conn.SetKeepAliveConfig(net.KeepAliveConfig{Enable: true, Idle: w.period, Interval: w.period, Count: silentPeriods + 1})
+		tcp.LimitBackoff(w.conn, 2*w.period)
+		w.probing = true
+	}
+	limit := silentPeriods * w.period
+	silent, unanswered := tcp.Silence(w.conn)
+	overdue := silent >= limit && unanswered
+	if overdue && w.suspected { // At the first look, the answer may have been in flight.
+		return silent, true
+	}
+	w.suspected = overdue
+	w.timer.Reset(max(limit-silent, w.period))
+	return silent, false
 }
 
 func (w *watchdog) drop(c *net.TCPConn, silent time.Duration) {
