@@ -299,5 +299,13 @@ func TestACongestedRequestHasLostItsTurnOnlyIfTheQueueHasMoved(t *testing.T) {
 		if !lostItsTurn(errCongested) || lostItsTurn(node.ErrClosed) {
 			t.Error("a moving queue must invite the retry of a congested request, and of no other")
 		}
+		before = p.server.sender.Published()
+		if _, err := p.node.Send(t.Context(), node.Post{Topic: "readings", Transient: true}); err != nil {
+			t.Fatal(err)
+		}
+		synctest.Wait()
+		if !lostItsTurn(errCongested) {
+			t.Error("a moving queue of transient messages invites no retry")
+		}
 	})
 }
