@@ -1,11 +1,13 @@
 package send
 
 import (
+	"errors"
 	"io"
 	"net/http"
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"hearsay/peer/api"
 	"hearsay/peer/node"
@@ -40,6 +42,27 @@ func TestACommandWaitsOnlyWhileOthersHaveTheirTurn(t *testing.T) {
 		peer.header = http.Header{"Retry-After": {"1"}}
 		if _, err := send.one(node.Post{}); err == nil {
 			t.Error("the command has waited for a peer that makes no progress")
+		}
+	})
+}
+
+// crowdedOut is the error of a request that has lost its turn.
+type crowdedOut struct{}
+
+func (crowdedOut) Error() string { return "crowded out" }
+func (crowdedOut) LostTurn()     {}
+
+func TestACommandThatNeverGetsItsTurnFails(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		_, err := untilItsTurn(func() (int, error) {
+			if time.Since(began) > 2*turnWithin {
+				return 0, nil
+			}
+			return 0, crowdedOut{}
+		})
+		if took := time.Since(began); took != turnWithin || !errors.Is(err, crowdedOut{}) {
+			t.Errorf("after %v: %v", took, err)
 		}
 	})
 }
