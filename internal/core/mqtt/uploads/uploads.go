@@ -2,13 +2,15 @@
 // The package is pure.
 //
 // An upload gets its memory in pieces, as its bytes arrive. Only one that begins fast gets all at
-// once, if half of the limit then remains free. Two rules bound the total:
+// once, if half of the limit then remains free. Three rules bound the total:
 //
 //   - An upload continues if it fits into half of the limit, together with the full sizes of the
 //     uploads that are ahead of it. So a burst is read a few packets at a time, oldest first. An
 //     upload that is much slower is not ahead, so a fast client does not wait for a slow one.
-//   - Slow uploads can therefore fill the whole limit. If no upload is about to free memory then,
-//     the worst one is evicted.
+//   - No upload continues while complete packets fill a quarter of the limit. They wait for the
+//     node, which takes one at a time, so further ones may as well stay in their sockets.
+//   - Slow uploads are overtaken, so they can fill the whole limit. If no upload is about to free
+//     memory then, the worst one is evicted.
 package uploads
 
 import (
@@ -101,7 +103,8 @@ func (q *Queue) Ask(now time.Time, u *Upload, piece int, urgent bool) (granted i
 	if urgent {
 		perByte = 0
 	}
-	u.queued = !q.hasTurn(now, u, perByte)
+	waitsForNode := !urgent && q.completeBytes() >= q.Limit/4
+	u.queued = waitsForNode || !q.hasTurn(now, u, perByte)
 	switch {
 	case u.queued:
 	case u.speed.total.waited < fastWithin && q.held+u.missing <= q.Limit/2:
@@ -115,6 +118,16 @@ func (q *Queue) Ask(now time.Time, u *Upload, piece int, urgent bool) (granted i
 	u.held += granted
 	q.held += granted
 	return granted, evict
+}
+
+// completeBytes returns the size of the packets that have arrived, and are not handled yet.
+func (q *Queue) completeBytes() (sum int) {
+	for _, u := range q.list {
+		if u.missing == 0 {
+			sum += u.size
+		}
+	}
+	return sum
 }
 
 // hasTurn reports whether u fits beside the uploads that are ahead of it.

@@ -172,3 +172,28 @@ func TestEachUploadOfAnyMixArrivesOrIsEvicted(t *testing.T) {
 		}
 	}
 }
+
+func TestUploadsStayInTheirSocketsWhileTheNodeIsBehind(t *testing.T) {
+	q := Queue{Limit: limit}
+	now := time.Unix(1e9, 0)
+	arrive := func() *Upload {
+		u := q.Begin(size, 0)
+		granted, _ := q.Ask(now, u, piece, false)
+		u.EndRead(now, granted)
+		return u
+	}
+	first := arrive()
+	arrive()
+	third := arrive()
+	if q.Held() != 2*size {
+		t.Fatalf("the uploads hold %d bytes, want two packets", q.Held())
+	}
+	dying := q.Begin(3*piece, 0)
+	if granted, _ := q.Ask(now, dying, piece, true); granted == 0 {
+		t.Error("a client that may be dead is not read")
+	}
+	q.End(first)
+	if granted, _ := q.Ask(now, third, piece, false); granted != size {
+		t.Errorf("after one packet is handled, the next gets %d bytes", granted)
+	}
+}
