@@ -32,13 +32,13 @@ var tooRare = map[planted.Bug]bool{
 // protocol it may take longer, and the nightly tier, which begins at 1, logs the new seeds.
 var foundAt = map[planted.Bug]uint64{
 	planted.PurgePassive: 89, planted.TurnAway: 15, planted.ServeSiphoners: 57, planted.NeverBridge: 30, planted.NeverProbe: 75,
-	planted.NeverElect: 711, planted.TrustWallClock: 46, planted.TrustShortLived: 46, planted.DropBeyondHole: 116, planted.TrustPosition: 81,
+	planted.NeverElect: 711, planted.TrustWallClock: 46, planted.TrustShortLived: 46, planted.DropBeyondHole: 116, planted.TrustPosition: 216,
 	planted.IgnoreGone: 432, planted.ForgetAnnounced: 432, planted.AckBeforeSync: 33, planted.VersionByClock: 47,
-	planted.ForgetClocks: 80, planted.AckUnsynced: 33, planted.NeverAsk: 46, planted.CompleteTooEarly: 42, planted.IgnoreTransit: 68,
-	planted.InventGap: 15, planted.NeverAskForNames: 50, planted.KeepSilentHolders: 96,
-	planted.ForgetKeys: 33, planted.PublishBeforeSync: 151, planted.PassUnconfirmed: 37, planted.HoldUnsynced: 33,
+	planted.ForgetClocks: 80, planted.AckUnsynced: 33, planted.NeverAsk: 46, planted.CompleteTooEarly: 171, planted.IgnoreTransit: 219,
+	planted.InventGap: 15, planted.NeverAskForNames: 50, planted.KeepSilentHolders: 116,
+	planted.ForgetKeys: 33, planted.PublishBeforeSync: 187, planted.PassUnconfirmed: 37, planted.HoldUnsynced: 33,
 	planted.LaterStartWins: workersFrom, planted.DateStartsByWall: workersFrom,
-	planted.ReleaseUnsaved: workersFrom, planted.ConfirmOnTake: workersFrom, planted.SaveSeldom: workersFrom, planted.NeverRest: workersFrom + 21,
+	planted.ReleaseUnsaved: workersFrom, planted.ConfirmOnTake: workersFrom, planted.SaveSeldom: workersFrom, planted.NeverRest: workersFrom + 27,
 	planted.EndlessPatience: workersFrom, planted.ForgetAttempts: workersFrom, planted.ReverseJobs: workersFrom,
 	planted.UnsavedStart: workersFrom + 50, planted.NeverPause: workersFrom + 66, planted.IgnoreFilters: workersFrom + 13,
 	planted.AgeUnshared: clocksFrom, planted.TrustGuesses: clocksFrom, planted.SilentSuspicion: clocksFrom,
