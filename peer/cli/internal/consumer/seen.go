@@ -30,9 +30,7 @@ const (
 	// same limit. Above it, the consumer forgets the oldest eighth. If a lagging peer then sends an
 	// old value for one of those topics, that value is handled again.
 	maxDeletions = 100_000
-	// versionMark separates a message ID from its version in FILE.values, as in ID@VERSION. After a
-	// rollback, release 0.3.0 can still read the file: it takes the whole word for an ID that
-	// matches no message.
+	// versionMark separates a message ID from its version in FILE.values, as in ID@VERSION.
 	versionMark = "@"
 	// begunID is recorded in place of a message ID when the command for a topic's value has
 	// started, but has not yet succeeded. The command may already have had effects, so a later
