@@ -39,14 +39,9 @@ type Flaps struct {
 	stuck  bool   // no message arrived during the series that ended with last
 }
 
-// Broke reports whether the reason means that a link failed, rather than that one side closed it on purpose.
-func Broke(reason wire.Reason) bool {
-	return reason == wire.ReasonTimeout || reason == wire.ReasonSlow || reason == wire.ReasonReset || reason == wire.ReasonEOF
-}
-
 // Lost records that a link has ended.
 func (f *Flaps) Lost(l Loss) {
-	if !Broke(l.Reason) {
+	if !l.Reason.Broke() {
 		return
 	}
 	samePeer := f.series(l, func(earlier *Loss) bool { return earlier.Peer == l.Peer })

@@ -3,7 +3,6 @@ package mesh
 import (
 	"time"
 
-	"hearsay/internal/core/doctor"
 	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/log/lack"
 	"hearsay/internal/core/member/overlay"
@@ -88,7 +87,7 @@ func (m *Mesh) rosterLinkUp(l *noteLink) {
 
 func (m *Mesh) rosterLinkDown(e *overlay.Effect) {
 	if m.roster != nil {
-		m.roster.LinkDown(m.Log().Now(), e.Conn, doctor.Broke(e.Reason))
+		m.roster.LinkDown(m.Log().Now(), e.Conn, e.Reason.Broke())
 	}
 }
 

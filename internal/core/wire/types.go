@@ -273,3 +273,8 @@ const (
 	ReasonKey       Reason = "key"             // its key is missing or unknown, or does not prove its ID
 	ReasonOutside   Reason = "outside"         // a peer without a key does not accept that address
 )
+
+// Broke reports whether r means that a link failed, rather than that one side closed it on purpose.
+func (r Reason) Broke() bool {
+	return r == ReasonTimeout || r == ReasonSlow || r == ReasonReset || r == ReasonEOF
+}

@@ -56,7 +56,7 @@ func (m *Monitor) logLink(e *overlay.Effect) {
 
 // noteLoss records a link that failed, and logs a warning if links are flapping.
 func (m *Monitor) noteLoss(e *overlay.Effect) {
-	if !doctor.Broke(e.Reason) {
+	if !e.Reason.Broke() {
 		return
 	}
 	now := m.shell.Now()
