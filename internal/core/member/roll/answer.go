@@ -25,12 +25,12 @@ const (
 	markTimeout = 30 * time.Second
 
 	// plainAnswer is the payload of the answer to an ordinary roll call, which checks only that a machine is alive. It must
-	// not be empty. Release 0.6.0 sends empty answers, and a peer that waits for high-water marks accepts those as complete.
+	// not be empty. A peer of release 0.10.0 or 0.11.0 that waits for high-water marks accepts an empty answer as complete.
 	plainAnswer = "{}"
 )
 
 // question is the payload of a roll call that a read of a time range has triggered. It asks each peer for its high-water
-// marks. Release 0.6.0 ignores the payload, and sends an empty answer.
+// marks.
 type question struct {
 	Caller wire.ID       `json:"caller"`
 	At     time.Duration `json:"at"` // the time of the call, since the caller's start
@@ -115,13 +115,10 @@ func (r *Roster) takeAnswer(now time.Time, m *journal.Message) {
 		return
 	}
 	var a answer
-	calledAt := r.check.calledAt // An empty answer does not say which call it answers.
-	if len(m.Text) > 0 {
-		if json.Unmarshal(m.Text, &a) != nil || a.Caller != r.peer.ID || len(a.Marks) > 2*maxMarks {
-			return
-		}
-		calledAt = r.started.Add(a.At)
+	if json.Unmarshal(m.Text, &a) != nil || a.Caller != r.peer.ID || len(a.Marks) > 2*maxMarks {
+		return
 	}
+	calledAt := r.started.Add(a.At)
 	if !calledAt.After(last.calledAt) || calledAt.After(now) {
 		return
 	}

@@ -25,7 +25,7 @@ type neighbors struct {
 	stranger   string               // the first neighbor that left while the roster had no information on it
 }
 
-// vanished is a former neighbor that has no record: a peer of a release before 0.6.0, or a Go program that is not listed.
+// vanished is a former neighbor that has no record: a Go program that is not listed.
 type vanished struct {
 	name     string
 	at       time.Time // when the link broke

@@ -37,11 +37,12 @@ type Record struct {
 	// marked.
 	AwayMS int64 `json:"away_ms,omitempty"`
 	// Dated is true if the machine is known to have been present until the absence in AwayMS started. Otherwise it may have
-	// been missing for longer, for example if the marking peer had only just started. Release 0.6.0 does not set this field.
+	// been missing for longer, for example if the marking peer had only just started.
 	Dated bool `json:"dated,omitempty"`
-	// Bundles is true if the machine can resolve the bundles that a position cites. The releases up to 0.7.0 cannot.
+	// Bundles says that the machine can resolve the bundles that a position cites. It is written for the peers of the
+	// releases 0.10.0 and 0.11.0, which otherwise keep their positions long.
 	Bundles bool `json:"bundles,omitempty"`
-	// Folder is true if the machine has a data folder. The releases up to 0.8.0 do not set this field.
+	// Folder is true if the machine has a data folder. A stored record of a release up to 0.8.0 lacks the field.
 	Folder bool `json:"folder,omitempty"`
 }
 

@@ -13,7 +13,6 @@ const bundlesHeader = "bundles"
 // Survey summarizes the other machines of the site: those with a record, and those that were stopped within the retention time.
 type Survey struct {
 	Others bool          // the site has another machine
-	Older  bool          // one of them runs a release that knows no bundles
 	Retain time.Duration // the longest retention time in their records
 }
 
@@ -40,14 +39,14 @@ func (r *Roster) Survey(now time.Time) Survey {
 		}
 		name := unescape.Replace(strings.TrimPrefix(v.Topic, values.RosterTopics))
 		if record, ok := Parse(v.Text); ok {
-			s.add(record.Bundles)
+			s.Others = true
 			s.missing = s.missing || record.Marked()
 			if record.Folder {
 				s.folders = append(s.folders, folder{name: name, absent: record.Marked()})
 			}
 			s.Retain = max(s.Retain, time.Duration(record.RetainMS)*time.Millisecond)
 		} else if away, stopped := r.stoppedFor(now, v); stopped {
-			s.add(values.Header(v.Headers, bundlesHeader) != "")
+			s.Others = true
 			if values.Header(v.Headers, folderHeader) != "" {
 				s.folders = append(s.folders, folder{name: v.Name, absent: true})
 			}
@@ -66,11 +65,6 @@ func (r *Roster) MayMiss(now time.Time) bool {
 	r.noteRunning(now)
 	linksMayBeDead := now.Before(r.wokeAt.Add(unnoticedFor))
 	return linksMayBeDead || r.survey.missing || !r.call.Deadline().IsZero() || len(r.stillVanished(now)) > 0
-}
-
-func (s *survey) add(knowsBundles bool) {
-	s.Others = true
-	s.Older = s.Older || !knowsBundles
 }
 
 func (s *survey) expireAt(t time.Time) {

@@ -9,7 +9,7 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-func TestASurveyKnowsOfOlderReleasesAlsoWhileTheirMachinesAreOff(t *testing.T) {
+func TestASurveyKnowsOfMachinesAlsoWhileTheyAreOff(t *testing.T) {
 	r, log := newRoster()
 	var version uint64
 	set := func(name string, post outbox.Post) {
@@ -28,14 +28,9 @@ func TestASurveyKnowsOfOlderReleasesAlsoWhileTheirMachinesAreOff(t *testing.T) {
 
 	till := New(Config{Set: func(post outbox.Post, _ outbox.Dater) error { set("till", post); return nil }}, Peer{Name: "till", Retain: 9 * time.Hour}, start)
 	set("till", RecordPost("till", till.own.Text()))
-	want("a machine of this release runs", 0, Survey{Others: true, Retain: 9 * time.Hour})
+	want("another machine runs", 0, Survey{Others: true, Retain: 9 * time.Hour})
 	till.begun = true
 	till.Leave()
-	want("it is stopped", 0, Survey{Others: true})
-
-	set("old", RecordPost("old", []byte(`{"release":"v0.7.0","retain_ms":1000}`)))
-	want("an older release runs", 0, Survey{Others: true, Older: true, Retain: time.Second})
-	set("old", RecordPost("old", nil))
-	want("it is stopped", time.Hour-1, Survey{Others: true, Older: true})
-	want("both have been off for the retention time", time.Hour, Survey{})
+	want("it is stopped", time.Hour-1, Survey{Others: true})
+	want("it has been off for the retention time", time.Hour, Survey{})
 }

@@ -71,9 +71,6 @@ func TestAMemberWhoseFiltersAreNeitherMoreNorFewerIsRefused(t *testing.T) {
 	if !errors.Is(err, ErrMismatch) || !strings.Contains(err.Error(), "separate deploys") {
 		t.Errorf("the error is %v", err)
 	}
-	if err := mismatch(&Member{}, &token{}); !strings.Contains(err.Error(), "release 0.6.0") {
-		t.Errorf("beside a member of release 0.6.0, the error is %v", err)
-	}
 }
 
 func TestAMemberIsRefusedIfItsPeerHasNoRoomForAToken(t *testing.T) {

@@ -107,7 +107,7 @@ func (g *group) saveAddedFilters(now time.Time, m *Member) (saved bool, err erro
 // topics, so they never replace each other.
 func (g *group) recordTopic(start *record, shard int, r reading) string {
 	topic := progressTopic(g.key, shard, string(g.peer.cfg.Self.ID()))
-	// Release 0.6.0 never appends the digest, so the topic may already hold a record with other filters.
+	// A stored record of release 0.6.0 has no digest in its topic, even if it has other filters.
 	taken := func(e *entry) bool { return e.value.Topic == topic && !slices.Equal(e.Filters, r.filters) }
 	if slices.Equal(r.filters, start.Filters) && !slices.ContainsFunc(g.board, taken) {
 		return topic

@@ -76,10 +76,7 @@ func mismatch(m *Member, other *token) error {
 	if m.token.Shards != other.Shards {
 		return sharingDiffers(m)
 	}
-	remedy := "use the filters that `hearsay readers` shows, add or remove filters in separate deploys, or stop all members first"
-	if other.Width == 0 {
-		remedy = "use the filters that `hearsay readers` shows, or upgrade that peer from release 0.6.0 before you change them"
-	}
+	const remedy = "use the filters that `hearsay readers` shows, add or remove filters in separate deploys, or stop all members first"
 	return fmt.Errorf("%w: a member of %q at %s reads other topics than %s: %s", ErrMismatch, m.options.Name, other.peer, inWords(m.options.Topics), remedy)
 }
 

@@ -92,7 +92,7 @@ func (m *Member) mayWork(now time.Time) bool {
 	g, p := m.group, &m.pausing
 	switch {
 	case g.roster.hasWider(&m.token) || m.anyOtherActive(func(t *token) bool { return !t.agrees(&m.token) }):
-		return false // release 0.6.0 would evict an active member whose filters differ from the first member's
+		return false // all active members must have the same filters
 	case m.awaitsCatchUp(now):
 		return false
 	case !m.anyOtherActive(func(*token) bool { return true }):

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"hearsay/internal/core/log/journal"
-	"hearsay/internal/core/member/presence"
 )
 
 var slowWorker = Options{Share: true, Window: 1, Patience: time.Hour}
@@ -123,13 +122,5 @@ func TestAMemberSharesAgainAfterItsStandBy(t *testing.T) {
 	early := w.State()
 	if s.wait(2 * time.Second); early != (State{Admitted: true}) || !w.State().Working {
 		t.Errorf("it is %+v, and then %+v", early, w.State())
-	}
-}
-
-// Release 0.6.0 assigns shards by the field active alone, and never says that it is idle.
-func TestAMemberOfTheFirstReleaseIsNeitherIdleNorRanked(t *testing.T) {
-	old := rosters([]presence.Token{{Name: Key("g"), Data: []byte(`{"id":"b","shards":12,"filters":"0f","active":true}`)}})[Key("g")][0]
-	if wider := (token{Shards: SharedShards, Width: 2}); old.idle() || wider.ranksAgainst(&old) {
-		t.Errorf("%+v counts as a member that can pause", old)
 	}
 }

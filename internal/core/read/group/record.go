@@ -58,11 +58,11 @@ type record struct {
 	Error    string    `json:"error,omitempty"`    // the holder's last error
 	Held     bool      `json:"held,omitempty"`     // the member still held the shard, and was not releasing it
 
-	GivenUp storedGivenUp `json:"given_up,omitzero"` // Release 0.6.0 drops it.
+	GivenUp storedGivenUp `json:"given_up,omitzero"`
 
-	Handover handover `json:"handover,omitzero"` // Release 0.6.0 neither writes nor reads it.
+	Handover handover `json:"handover,omitzero"`
 
-	Added additions `json:"added,omitempty"` // Releases up to 0.7.0 drop it.
+	Added additions `json:"added,omitempty"`
 }
 
 // attempt counts how often members have started to process one message.

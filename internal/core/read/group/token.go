@@ -20,7 +20,6 @@ type token struct {
 	Active  bool   `json:"active,omitempty"` // the member is admitted, is not paused or leaving, and can be assigned shards
 	Holds   uint16 `json:"holds,omitempty"`  // one bit for each shard that the member has claimed and not released
 
-	// Release 0.6.0 has none of these fields.
 	Width  int    `json:"width,omitempty"`  // the number of filters, or 1 if the member reads all messages
 	Paused bool   `json:"paused,omitempty"` // the member is admitted but temporarily inactive
 	Busy   bool   `json:"busy,omitempty"`   // the member uses Share and has had work continuously for slowAfter
@@ -42,16 +41,15 @@ func (t *token) agrees(other *token) bool {
 	return t.Shards == other.Shards && t.Filters == other.Filters
 }
 
-// idle reports whether a member has time for more work. A member of release 0.6.0 does not announce its load, so it is never
-// idle.
-func (t *token) idle() bool { return t.Width > 0 && !t.Busy }
+// idle reports whether a member has time for more work.
+func (t *token) idle() bool { return !t.Busy }
 
 func (t *token) admitted() bool { return t.Active || t.Paused }
 
 // ranksAgainst reports whether two members can be in one group although their filters differ. The member with fewer filters
 // then pauses.
 func (t *token) ranksAgainst(other *token) bool {
-	return t.Shards == other.Shards && t.Width > 0 && other.Width > 0 && t.Width != other.Width
+	return t.Shards == other.Shards && t.Width != other.Width
 }
 
 func digest(filters []string) string {

@@ -51,7 +51,7 @@ func (r *Record) ofHolder(t presence.Token) Record {
 	case json.Unmarshal(t.Data, &own) == nil:
 	case !r.Shared || r.Peer == t.PeerName:
 		return *r
-	default: // the reader's peer runs release 0.5.0, and the stored position belongs to the other reader
+	default: // the token has no position yet, and the stored position belongs to the other reader
 		own.Filters = r.Filters
 	}
 	return own

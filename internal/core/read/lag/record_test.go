@@ -91,7 +91,7 @@ func TestEachHolderOfANameGetsARecord(t *testing.T) {
 		"nobody":            {[]presence.Token{{Name: "billing"}}, []string{"ben stored false false"}},
 		"one":               {[]presence.Token{token("ben", nil)}, []string{"ben stored true false"}},
 		"two":               {[]presence.Token{token("anna", own.TokenData()), token("ben", nil)}, []string{"anna own true true", "ben stored true true"}},
-		"one of 0.5.0":      {[]presence.Token{token("anna", nil), token("ben", nil)}, []string{"anna  true true", "ben stored true true"}},
+		"one without data":  {[]presence.Token{token("anna", nil), token("ben", nil)}, []string{"anna  true true", "ben stored true true"}},
 		"a large position":  {[]presence.Token{token("anna", large.TokenData()), token("ben", nil)}, []string{"anna  true true", "ben stored true true"}},
 		"the other is gone": {[]presence.Token{token("anna", own.TokenData())}, []string{"anna own true false"}},
 	} {
