@@ -218,11 +218,11 @@ func TestDoctorNamesADeadNameServer(t *testing.T) {
 func TestDoctorNamesIdleInterfaces(t *testing.T) {
 	lan, _, _ := twoHosts(t)
 	busy := newHost(t, "busy")
-	busy.sh(`for i in $(seq 20); do
+	busy.sh(`for i in $(seq 100); do
 		ip link add name br-$i type bridge; ip addr add 172.18.$i.1/24 dev br-$i; ip link set dev br-$i up
 	done`)
 	lan.plug(busy, "eth0", "10.9.0.3/24")
-	busy.doctor().problems().says("many-interfaces", "21 interfaces").says("many-interfaces", "--interface eth0").says("peers", "far")
+	busy.doctor().problems().says("many-interfaces", "101 interfaces").says("many-interfaces", "--interface eth0").says("peers", "far")
 	busy.sh("ip link set br-1 down")
 	busy.doctor("--interface", "br-1").problems("no-interface")
 	busy.doctor("--interface", "eth9").problems("no-interface").says("no-interface", `"eth9"`)

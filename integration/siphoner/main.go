@@ -120,7 +120,7 @@ func (s *siphoner) link(ctx context.Context, c net.Conn) {
 		case wire.VerbWelcome:
 			linked = true
 			fmt.Println("linked to", far, s.count(1))
-			c.Write(wire.AppendIHave(nil, nil))
+			c.Write(wire.AppendIHave(wire.AppendNote(nil, wire.Note{Kind: wire.NoteCan, Count: wire.CanAll}), nil))
 		case wire.VerbPing:
 			c.Write(wire.AppendPong(nil, wire.Pong{Nonce: f.Control.(*wire.Ping).Nonce}))
 		case wire.VerbRefer:

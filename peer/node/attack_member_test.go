@@ -92,6 +92,7 @@ func (v *victim) link(t *testing.T) *neighbor {
 			t.Fatalf("the victim answered %q (%v), want %s", line, err, want)
 		}
 	}
+	io.WriteString(c, capabilities)
 	go func() {
 		for {
 			line, err := in.ReadString('\n')

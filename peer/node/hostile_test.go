@@ -56,7 +56,7 @@ func TestStrangersWhoSendNonsense(t *testing.T) {
 		{"a body without its newline", hello(stranger, nil) + "MSG 0 1 - 0 1 - 2\nhi!!!\n", wire.ReasonFrame},
 		{"a sequence number of zero", hello(stranger, nil) + "MSG 0 1 - 0 0 - 2\nhi\n", wire.ReasonFrame},
 		{"a hop count of a million", hello(stranger, nil) + "MSG 0 1000000 - 0 1 - 2\nhi\n", wire.ReasonFrame},
-		{"an origin without a name", hello(stranger, nil) + "IHAVE 7.1\n", wire.ReasonFrame},
+		{"an origin without a name", hello(stranger, nil) + string(wire.AppendNote(nil, wire.Note{Kind: wire.NoteCan, Count: wire.CanAll})) + "IHAVE 7.1\n", wire.ReasonFrame},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {

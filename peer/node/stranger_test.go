@@ -16,6 +16,9 @@ import (
 	"hearsay/peer/node"
 )
 
+// capabilities is the note without which a node takes its neighbor for an old release.
+const capabilities = "ORIGIN 0 00000000000000000000000000000000.0 can,253,0\n"
+
 // stranger is a hostile peer. It writes the wire format by hand, so that it can say what our encoder would not.
 // This file and the lies of silence_test.go are all that must change with the format.
 type stranger struct {
@@ -63,6 +66,7 @@ func (s *stranger) connect(victim *node.Node) {
 			s.t.Fatalf("the node answered %q (%v), want %s", line, err, want)
 		}
 	}
+	io.WriteString(conn, capabilities)
 	conn.SetDeadline(time.Time{})
 }
 

@@ -46,7 +46,7 @@ type WaitProgress struct {
 	Holder string `json:"holder,omitempty"`
 	// Cause is a code for the reason why the wait continues. It is empty if Done is set.
 	// Both waits use "copying", "alone" and "files-lost". WaitCaughtUp also uses "disk-failing" and "values-overflowed".
-	// WaitHandedOver also uses "no-disk", "keeps-less", "disk-behind" and "older-release".
+	// WaitHandedOver also uses "no-disk", "keeps-less" and "disk-behind".
 	Cause string `json:"cause,omitempty"`
 	// Text describes the progress for a person. Remedy says what to do if the wait does not end.
 	Text   string `json:"text"`

@@ -128,10 +128,6 @@ func (w *waits) handoverProgress(now, since time.Time) WaitProgress {
 		p.Cause = string(lack.FilesLost)
 		p.Text = "files of the data folder of " + holder + " were deleted while it was running"
 		p.Remedy = "restart " + holder + ", so that it fetches the lost data again"
-	case lack.OlderRelease:
-		p.Cause = "older-release"
-		p.Text = "the neighbors are of a release before 0.6.0, and cannot report what they hold"
-		p.Remedy = "upgrade one of them"
 	default:
 		p.Cause = causeCopying
 		p.Text = holder + " has yet to confirm what it holds"

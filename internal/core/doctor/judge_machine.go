@@ -11,9 +11,6 @@ import (
 )
 
 const (
-	// fewInterfaces is the number of interfaces on which Linux lets one socket join a multicast group. Peers of the first
-	// release use no more than that.
-	fewInterfaces = 20
 	// slowLookup is the time from which a DNS lookup counts as slow. A working name server is much faster, and the timeout for
 	// a dead one is longer.
 	slowLookup = 2 * time.Second
@@ -51,7 +48,7 @@ func (v *view) interfaces() []Finding {
 		described = append(described, fmt.Sprintf("%s (%s, MTU %d)", i.Name, i.Addr.Addr(), i.MTU))
 	}
 	found := []Finding{good("%s", list(described))}
-	if len(n.Used)+n.Left > fewInterfaces {
+	if n.Left > 0 {
 		found = append(found, n.tooMany(leading))
 	}
 	return found
@@ -82,7 +79,7 @@ func (v *view) hasPeers(i Interface) bool {
 }
 
 func (n *Network) tooMany(leading []Interface) Finding {
-	f := warning(ManyInterfaces, "there are %d interfaces: a peer uses %d, and an older release only the first %d", len(n.Used)+n.Left, len(n.Used), fewInterfaces)
+	f := warning(ManyInterfaces, "there are %d interfaces: a peer uses only %d", len(n.Used)+n.Left, len(n.Used))
 	if len(leading) == 0 {
 		return f.withRemedy("name the one that leads to the mesh with --interface")
 	}
@@ -178,7 +175,7 @@ func (v *view) join() (found []Finding) {
 	}
 	for _, p := range where(v.Peers, func(p Peer) bool { return p.Moved && p.reached() }) {
 		found = append(found, warning(PortMoved, "--join names %s, where %s has moved from TCP port %d to %d", p.Addr.Addr(), p.Name, wire.MinPort, p.Addr.Port()).withRemedy(
-			"write %s in --join; an older release tries only the first port", p.Addr))
+			"write %s in --join", p.Addr))
 	}
 	return first(found)
 }

@@ -128,7 +128,11 @@ func (v *view) keys() []Finding {
 }
 
 func (v *view) versions() []Finding {
-	found := v.mismatches(wire.ReasonVersion, false)
+	found := append(v.outdated(), v.mismatches(wire.ReasonVersion, false)...)
+	if len(found) == 0 && len(v.OtherVersions) > 0 { // The doctor cannot find a peer that only dials.
+		d := v.OtherVersions[0]
+		return []Finding{warning(OtherVersion, "the running peer reports: %s", d.Text).withRemedy("%s", d.Remedy)}
+	}
 	if len(found) == 0 && v.reachesOthers() {
 		return []Finding{good("all speak protocol version %d", wire.Version)}
 	}
@@ -156,7 +160,7 @@ func (v *view) clocks() (found []Finding) {
 	case len(told) > 0:
 		return []Finding{good("within %v of %s", clockWarning, names(told))}
 	case len(remote) > 0:
-		return []Finding{good("not compared: peers of an older release do not report their time")}
+		return []Finding{good("not compared: no peer has reported its time")}
 	}
 	return nil
 }

@@ -51,7 +51,8 @@ func TestJudge(t *testing.T) {
 		{"no carrier", func(o *o, _ *Peer) { o.Network.Used[0].Carrier = false }, Problem, []Cause{NoInterface}, "network connection"},
 		{"no such interface", func(o *o, _ *Peer) { o.Network.Err = "no eth9" }, Problem, []Cause{NoInterface}, "no eth9"},
 		{"idle bridges", func(o *o, _ *Peer) {
-			o.Network.Used = append(slices.Repeat([]Interface{{Name: "br", Carrier: true}}, 20), o.Network.Used...)
+			o.Network.Used = append(slices.Repeat([]Interface{{Name: "br", Carrier: true}}, 99), o.Network.Used...)
+			o.Network.Left = 1
 		}, Warning, []Cause{ManyInterfaces}, "--interface eth0\n"},
 
 		{"the port moves", func(o *o, _ *Peer) { o.Ports.Got++ }, Warning, []Cause{PortMoved}, "HOST:49153"},
@@ -124,6 +125,8 @@ func TestJudge(t *testing.T) {
 			o.Strangers = []Stranger{{Addr: addrB, Reason: wire.ReasonKey}}
 		}, Problem, []Cause{OtherKey}, "--key-file"},
 		{"a bad key file", func(o *o, _ *Peer) { nobody(o); o.KeyErr = "mode 644" }, Problem, []Cause{KeyFile}, "mode 644"},
+		{"an old release", func(_ *o, b *Peer) { b.Support = wire.Outdated }, Problem, []Cause{OtherVersion}, "b at 10.9.0.2 runs a release older than 0.10.0"},
+		{"an old peer dials the running one", func(o *o, _ *Peer) { o.OtherVersions = []Doubt{{Text: "c is old", Remedy: "upgrade it"}} }, Warning, []Cause{OtherVersion}, "c is old"},
 		{"another version", func(o *o, _ *Peer) { o.Strangers = []Stranger{{Reason: wire.ReasonVersion, Detail: "version 4"}} }, Problem, []Cause{OtherVersion}, "version 4"},
 
 		{"a clock is off", func(_ *o, b *Peer) { b.Clock = new(-3 * time.Second) }, Warning, []Cause{ClockOffset}, "3s behind"},

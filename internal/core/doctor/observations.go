@@ -30,6 +30,8 @@ type Observations struct {
 	MissingErr string   // why the running peer did not list the machines
 	Outsiders  []Doubt  // the running peer's warnings with the cause Outside
 
+	OtherVersions []Doubt // the running peer's warnings with the cause OtherVersion
+
 	Advertised Advertised
 	Paths      []Path
 	Folder     Folder // the folder given by --data
@@ -137,6 +139,8 @@ type Peer struct {
 	Root  wire.ID
 	Local bool // the peer runs on this machine
 	Moved bool // the peer was found at a higher port than the one that the join list implies
+
+	Support wire.Support // whether the peer's release is recent enough for a link
 
 	Announced bool   // the doctor received the peer's multicast announcement
 	HearsUs   Result // whether the peer received the doctor's multicast announcement

@@ -117,7 +117,7 @@ func (m *Mesh) route(now time.Time, effects []overlay.Effect) {
 			m.tree.LinkUp(now, e.Conn, e.Link.Uptime)
 			m.replicas.LinkUp(e.Conn, e.Link.Addr)
 			m.out.Overlay = append(m.out.Overlay, e)
-			m.notesUp(now, &e)
+			m.notesUp(&e)
 			continue
 		case overlay.Down:
 			m.tree.LinkDown(now, e.Conn)

@@ -8,10 +8,6 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// canCompare is a capability bit in the Count of a wire.NoteCan. It means that the sender compares
-// messages with their publisher, who can so detect that it was reverted to a snapshot.
-const canCompare = canGauge << 1
-
 // Fork describes a fork for the operator.
 type Fork struct {
 	Neighbor string // Neighbor is the name of the peer that has the other messages.
@@ -46,8 +42,5 @@ func (m *Mesh) PublishRepeat(now time.Time, r plumtree.Repeat) error {
 // takeForkNote reports whether a note needs no further handling. It drops a neighbor's confirmation of
 // copies while that may concern other messages. Package replica then asks again.
 func (m *Mesh) takeForkNote(conn wire.Conn, note wire.Note) bool {
-	if note.Kind == wire.NoteCan && note.Count&canCompare != 0 {
-		m.tree.Compares(conn)
-	}
 	return m.tree.TakeForkNote(conn, note) || replica.Confirms(note) && !m.tree.MayConfirm(conn)
 }

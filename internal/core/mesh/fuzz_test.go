@@ -23,6 +23,7 @@ var phrases = []string{
 	"PING %d 3/3 6/6\n", "PONG %d\n", "ROOT 00000000000000000000000000000000 %d 0\n", "ROOT 0000000000000000000000000000000a 7 %d\n",
 	"SHUFFLE\n", "SHUFFLE 0000000000000000000000000000000a honest 10.0.0.1:50000 %d\n", "SHUFFLEREPLY\n",
 	"WELCOME\n", dialled, "REFER full\n", "REFER full 0000000000000000000000000000000a honest 10.0.0.1:50000 %d\n", "CLOSE goodbye\n", "HELLO 3 0000000000000000000000000000000b hostile 50000 0/3 0/6 - 0 1 link -\n",
+	notePrefix + "0 can,253,0\n", notePrefix + "0 can,%d,0\n",
 }
 
 // dialled has the hostile neighbor hang up, and the peer dial it.
@@ -58,7 +59,7 @@ func FuzzLink(f *testing.F) {
 		}
 		dial := func(name, id string) wire.Conn {
 			c := m.Accepted(now, netip.MustParseAddrPort("10.0.0.1:40000"))
-			say(c, fmt.Sprintf("HELLO 3 0000000000000000000000000000000%s %s 50000 0/3 0/6 - 0 1 link -\n", id, name))
+			say(c, fmt.Sprintf("HELLO 3 0000000000000000000000000000000%s %s 50000 0/3 0/6 - 0 1 link -\n", id, name)+noteFrame(m.canNote()))
 			return c
 		}
 		// lure announces the hostile neighbor, and lets the peer dial it, if it wants to.

@@ -11,14 +11,9 @@ import (
 // wide (fast) or narrow (slow). It reports this verdict to its neighbors. The broadcast layer sends to a wide line without a
 // flow-control window. The overlay uses the verdict to decide which end of a congested link is the bottleneck.
 
-const (
-	// canGauge is a capability bit in the Count of a wire.NoteCan. It means that the sender measures its incoming bandwidth
-	// and understands noteLine.
-	canGauge = canHold << 1
-	// noteLine reports whether the sender's network connection is fast or slow. Its Count is a gauge.Verdict. Until the note
-	// arrives, the verdict is gauge.Unknown.
-	noteLine wire.NoteKind = "line"
-)
+// noteLine reports whether the sender's network connection is fast or slow. Its Count is a gauge.Verdict. Until the note
+// arrives, the verdict is gauge.Unknown.
+const noteLine wire.NoteKind = "line"
 
 // Measure records a bandwidth sample: a read from conn that began and ended in the middle of a frame. The read returned the
 // given number of bytes, after blocking for the time waited.
@@ -44,7 +39,7 @@ func (m *Mesh) Line() gauge.Reading { return m.gauge.Reading }
 
 // sendLineVerdict tells a neighbor whether our network connection is fast or slow, if we have measured that.
 func (m *Mesh) sendLineVerdict(l *noteLink) {
-	if m.gauge.Verdict != gauge.Unknown && m.shares(l, canGauge) {
+	if m.gauge.Verdict != gauge.Unknown && l.introduced {
 		m.sendNotes(l.conn, []wire.Note{{Kind: noteLine, Count: uint64(m.gauge.Verdict)}})
 	}
 }

@@ -74,7 +74,7 @@ func (t *Tree) Suspended() Suspension {
 
 // Unoffered returns the missing messages that no neighbor has offered for over 30 seconds, and for
 // which the peer waits for no particular machine. They hold readers back until their timeout. The
-// machine that has them runs an earlier release, or it or this peer has no data folder.
+// machine that has them, or this peer, has no data folder.
 func (t *Tree) Unoffered() Suspension {
 	var s Suspension
 	for _, o := range t.backfill.incomplete.list {

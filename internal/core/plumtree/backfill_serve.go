@@ -41,9 +41,8 @@ func (b *backfill) onHistoryMark(l *link, o *origin, seq uint64) {
 		l.view(o).backfill.wants = seq
 		// Decide whether to keep sending when we reach one of our own holes. We do not if we lack
 		// the requested message, because the neighbor may already have all the others. We also do
-		// not for a neighbor of an earlier release, which accepts only the messages that it
-		// requested.
-		l.view(o).backfill.passesHoles = o.Had(seq) == seq && l.far.Answers
+		// not in the tree for transient messages.
+		l.view(o).backfill.passesHoles = o.Had(seq) == seq && l.takesNotes
 		b.tellIfGone(l, o, seq)
 		if e := b.keptLast(l, o); e != nil && e.Seq < seq {
 			b.sendIHave(l, &o.Origin, e.Seq)
@@ -157,7 +156,7 @@ func (b *backfill) passHole(l *link, o *journal.Origin) {
 // would not learn of 10 otherwise. Only a neighbor with a larger log is told, since only it has
 // room for them.
 func (b *backfill) tellStoredBelow(l *link, o *journal.Origin, evicted uint64) {
-	if !l.far.MoreRoom || !l.far.Answers || !b.log.Saves() {
+	if !l.far.MoreRoom || !b.log.Saves() {
 		return
 	}
 	for _, run := range slices.Backward(b.log.Runs(o)) {
@@ -195,8 +194,7 @@ func (s *shared) keptLast(l *link, o *origin) *journal.Entry {
 //
 // A full log evicts messages in arrival order, and backfilled messages arrive last. So it may keep
 // messages 1 to 10 of an origin after it has evicted 11 to 20. A GAP names only the end of that
-// range, so the neighbor would not learn of message 10. A neighbor of an earlier release is not
-// told, because it would request messages 10 and 20 alternately (see onLack).
+// range, so the neighbor would not learn of message 10.
 func (s *shared) tellsKept(l *link, e *journal.Entry) bool {
-	return e != nil && !s.expired(e.Published) && l.far.MoreRoom && l.far.Answers && !s.log.Saves()
+	return e != nil && !s.expired(e.Published) && l.far.MoreRoom && !s.log.Saves()
 }

@@ -208,6 +208,9 @@ func (c *talk) hear() {
 
 // heard puts a frame in words.
 func (c *talk) heard(link int, f *wire.Frame) {
+	if _, isNote := f.Note(); isNote {
+		return
+	}
 	switch f.Verb {
 	case wire.VerbOrigin:
 		n := f.Control.(*wire.Named)

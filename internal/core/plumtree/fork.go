@@ -60,7 +60,7 @@ type branch struct {
 
 // forkLink is the state of one link.
 type forkLink struct {
-	compares  bool    // The neighbor answers noteCompare.
+	found     bool    // The neighbor has revealed a fork.
 	pingedAt  instant // pingedAt is when we sent the last ping that the neighbor has answered.
 	checks    []check // checks has our branches that are not yet compared with the neighbor's.
 	answers   []sum   // answers has the checksums that we are computing for the neighbor.
@@ -85,14 +85,6 @@ const (
 	// limit also bounds how many old messages a lying neighbor can make us publish again.
 	doubtFor = time.Hour
 )
-
-// Compares records that the neighbor on conn can compare checksums of messages with us. That
-// detects a fork: a publisher was reverted to a snapshot, and has used sequence numbers twice.
-func (t *Tree) Compares(conn wire.Conn) {
-	if l := t.link(conn); l != nil {
-		l.fork.compares = true
-	}
-}
 
 // TakeForkNote handles a note that concerns forks, and reports whether it was one.
 func (t *Tree) TakeForkNote(conn wire.Conn, note wire.Note) bool {
@@ -206,7 +198,7 @@ func (l *link) getsMessages() bool { return l.ready && !l.sender }
 // marks. If the origin is one of ours, it either detects a fork or plans a comparison of checksums.
 func (f *fork) onMark(l *link, o *origin, seq uint64) {
 	i := slices.IndexFunc(f.branches, func(b *branch) bool { return b.origin == o })
-	if i < 0 || !l.fork.compares || l.sender {
+	if i < 0 || f.transient || l.sender {
 		return
 	}
 	b := f.branches[i]
@@ -247,10 +239,7 @@ func (f *fork) onFork(l *link, b *branch, theirs uint64) {
 		f.stats.Limits["forked"]++
 		f.log.Forked(&o.Origin)
 	}
-	// Messages that are published again carry the flag "late", which we send only to a neighbor
-	// with TakesHeld. Any neighbor that compares checksums understands it, but a send-only peer
-	// gets no description of its neighbor.
-	l.far.TakesHeld = true
+	l.fork.found = true
 	b.taken.Last = max(b.taken.Last, theirs)
 	f.repeating = true
 }

@@ -103,7 +103,7 @@ func (f *fork) readBranch(b *branch) (done bool) {
 func (f *fork) warnMisled(o *origin, seq uint64) {
 	for _, l := range f.links {
 		k := &l.fork
-		if k.compares && !k.warned && k.pingedAt > unknown && l.view(o).opening < seq {
+		if !k.warned && k.pingedAt > unknown && l.view(o).opening < seq {
 			k.warned = true
 			f.send(l, wire.AppendNote(nil, wire.Note{Kind: noteForked, Subject: journal.Publisher(o.ID)}))
 		}

@@ -40,7 +40,7 @@ func (s *shared) clock(x instant) time.Duration { return x + s.cfg.Retain + time
 // had missed the message.
 func (s *shared) appendEarlier(b []byte, l *link, x instant) []byte {
 	shown := s.clock(x)
-	if shown >= 0 || !l.far.Answers {
+	if shown >= 0 || !l.takesNotes {
 		return b
 	}
 	return wire.AppendNote(b, wire.Note{Kind: noteEarlier, Age: -shown})

@@ -18,8 +18,8 @@ import (
 //     pushed everything that the neighbor lacked, and the neighbor must await no history.
 //   - The note "held" says that the following MSG frames are late, and how much later their TIME is
 //     than the best estimate. It applies until the next such note.
-//   - A neighbor of an earlier release does not get that note. We shorten the message's TTL
-//     instead, so that it still expires on time there.
+//   - A link without notes does not carry it. We shorten the message's TTL instead, so that it
+//     still expires on time. After a fork, a send-only peer sends the note all the same.
 //   - Every timestamp from a neighbor is adjusted by the clock uncertainty that the neighbor has
 //     reported (timing.Doubts).
 //   - A stored message is sent as late if we could not measure our downtime. It then seems new, so
@@ -107,11 +107,14 @@ func (l *link) latenessOf(o *journal.Origin, e *journal.Entry) lateness {
 	return lateness{late: waited || e.Flags&journal.Delayed != 0 || o.HasUnknownAge(e), held: e.Held}
 }
 
+// takesHeld reports whether we send the note "held" on l.
+func (l *link) takesHeld() bool { return l.takesNotes || l.fork.found }
+
 // appendHeld appends a "held" note if the lateness of e differs from that of the previous message
 // on l.
 func (l *link) appendHeld(b []byte, o *journal.Origin, e *journal.Entry) []byte {
 	next := l.latenessOf(o, e)
-	if next == l.late.out || !l.far.TakesHeld {
+	if next == l.late.out || !l.takesHeld() {
 		return b
 	}
 	l.late.out = next
@@ -122,11 +125,11 @@ func (l *link) appendHeld(b []byte, o *journal.Origin, e *journal.Entry) []byte 
 	return wire.AppendNote(b, note)
 }
 
-// shortened re-encodes a late message with a reduced TTL, for a neighbor that does not know the
+// shortened re-encodes a late message with a reduced TTL, for a neighbor that gets no
 // "held" note. That neighbor would take the message's TIME for its publish time. shortened returns
 // nil if the frame in the log can be sent unchanged.
 func (l *link) shortened(o *journal.Origin, c *journal.Chunk, e *journal.Entry) []byte {
-	if e.Held == 0 || l.far.TakesHeld || !wire.MayExpire(c.Text(e)) {
+	if e.Held == 0 || l.takesHeld() || !wire.MayExpire(c.Text(e)) {
 		return nil
 	}
 	var f wire.Frame

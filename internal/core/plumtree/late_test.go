@@ -39,13 +39,13 @@ func (c *talk) relayed(seq uint64, ttl time.Duration) map[wire.Conn][]string {
 }
 
 func TestAHoldTravelsAsANoteOrAsAShorterTimeToLive(t *testing.T) {
-	const upgraded, earlier = 2, 3
+	const withNotes, without = 2, 3
 	c := newTalk(t, 3)
-	c.tree.Describe(upgraded, lack.Neighbor{TakesHeld: true})
+	c.tree.Describe(withNotes, lack.Neighbor{})
 	for i, step := range []struct {
-		said              *wire.Note
-		ttl               time.Duration
-		upgraded, earlier []string
+		said               *wire.Note
+		ttl                time.Duration
+		withNotes, without []string
 	}{
 		{&wire.Note{Kind: noteHeld, Count: 1, Age: time.Hour}, 3 * time.Hour, []string{"held 1 1h0m0s", "door 3h0m0s"}, []string{"door 2h0m0s"}},
 		{nil, time.Minute, []string{"door 1m0s"}, []string{"door 1ms"}},
@@ -55,7 +55,7 @@ func TestAHoldTravelsAsANoteOrAsAShorterTimeToLive(t *testing.T) {
 			c.tree.TakeNote(1, *step.said)
 		}
 		got := c.relayed(uint64(i+1), step.ttl)
-		if !slices.Equal(got[upgraded], step.upgraded) || !slices.Equal(got[earlier], step.earlier) {
+		if !slices.Equal(got[withNotes], step.withNotes) || !slices.Equal(got[without], step.without) {
 			t.Errorf("message %d is relayed as %v", i+1, got)
 		}
 	}

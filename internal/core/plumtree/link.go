@@ -24,7 +24,10 @@ type link struct {
 	views   []view        // the neighbor's state for each origin, indexed by origin.Slot
 	seats   *int          // how many reserved entries of the origin table this link has used
 
-	far lack.Neighbor // the capabilities and limits that the neighbor has reported
+	far lack.Neighbor // the properties and limits that the neighbor has reported
+	// takesNotes is true once the neighbor is described. It stays false on a link to or from a send-only peer, and in the tree
+	// for transient messages, because those exchange no notes.
+	takesNotes bool
 
 	in      inbound
 	out     outbound

@@ -347,7 +347,9 @@ func (c *cable) arrive() {
 				n.t.Fatalf("%s sent %q: %v", c.from.name, b, err)
 			}
 			c.verbs[frame.Verb]++
-			if reason := p.tree.Receive(n.now, c.to.conn, &frame, n.now); reason != "" {
+			if note, isNote := frame.Note(); isNote {
+				p.tree.TakeForkNote(c.to.conn, note)
+			} else if reason := p.tree.Receive(n.now, c.to.conn, &frame, n.now); reason != "" {
 				n.t.Fatalf("%s breaks with %s for %q: %s", p.name, c.from.name, b[:k], reason)
 			}
 			if err := p.tree.Check(); err != nil {

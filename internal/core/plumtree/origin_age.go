@@ -43,10 +43,6 @@ func (s *shared) sendHighWaterMarks(l *link, marks []wire.Mark) {
 	slices.SortStableFunc(marks, func(a, b wire.Mark) int { return cmp.Compare(age(a), age(b)) })
 	for list := range slices.Chunk(marks, marksPerDate) {
 		s.send(l, wire.AppendNote(nil, wire.Note{Kind: noteAged, Age: age(list[0])}))
-		if !l.far.Answers && l.views[0].named {
-			// A neighbor that knows no notes takes one for a new definition of origin 0.
-			s.sendOrigin(l, &bySlot[0].Origin)
-		}
 		s.send(l, wire.AppendIHave(nil, list))
 	}
 }

@@ -100,18 +100,6 @@ func TestReservedEntriesAtADiskOutlastAnyNumberOfNewOrigins(t *testing.T) {
 	wantNewestJobs(t, office, share)
 }
 
-func TestDatesLeaveOriginZeroIntactAtAPeerWithoutNotes(t *testing.T) {
-	sender := treeWithJobs('b', agedRetain, 1, 1, 3*marksPerDate)
-	if err := sender.Publish(agedNow, []byte("own"), wire.Context{}); err != nil {
-		t.Fatal(err)
-	}
-	old := treeWithJobs('a', agedRetain, 0, 0, 0)
-	offerAll(t, sender, old, false)
-	if got := old.links[0].in.names[0].name; got != letter('b') || old.byName[got] == nil {
-		t.Errorf("origin 0 is %s", got)
-	}
-}
-
 func TestTheExpectedRetentionAccountsForTheTable(t *testing.T) {
 	for _, c := range []struct {
 		step, jobs, seated int

@@ -27,7 +27,7 @@ func TestANeighborThatIsBehindIsAnsweredOnceAtATime(t *testing.T) {
 func TestALaggingNeighborIsToldOnceASecond(t *testing.T) {
 	for _, perSecond := range []int{2, 10} {
 		c := newTalk(t, 2)
-		c.tree.Describe(2, lack.Neighbor{Answers: true})
+		c.tree.Describe(2, lack.Neighbor{})
 		c.msg(1, 'a', 1, 0)
 		c.full(2, true)
 		for i := range 5 * perSecond {

@@ -44,7 +44,6 @@ type repair struct {
 	lag         lag       // lag estimates the queueing delay of the tree (slow.go).
 	congestedAt instant   // congestedAt is when our own connection was last found saturated (congestion.go).
 	duplicateAt instant   // duplicateAt is when the last duplicate arrived.
-	transient   bool      // The tree carries transient messages; see NewTransient.
 }
 
 // repairLink is the repair state of one link.
@@ -171,7 +170,7 @@ func (r *repair) onNewParent(parent, former *link) {
 // onIHave handles one high-water mark of an IHAVE frame.
 func (r *repair) onIHave(l *link, o *origin, seq uint64) {
 	m := &o.repair
-	if seq > o.Upto && l.conn == m.by && m.mayPause && (l.far.Withholds || l.far.Answers && !r.push.eager(l)) {
+	if seq > o.Upto && l.conn == m.by && m.mayPause && (l.far.Withholds || l.takesNotes && !r.push.eager(l)) {
 		r.onPause(o)
 	}
 	if seq > o.Upto && m.from != nil && !r.offers(l, o) {

@@ -90,8 +90,7 @@ func (t *Tree) AwayNotes() []wire.Note {
 // them, it answers our GRAFT with another SKIP.
 func (t *Tree) crossesAway(l *link, o *origin, published instant) bool {
 	stopped := t.log.Evidence().LastSaved()
-	knowsAway := l.fork.compares // A release that compares checksums also knows noteAway.
-	return !l.ready && knowsAway && o.Upto == 0 && published > stopped && !t.expired(stopped)
+	return !l.ready && o.Upto == 0 && published > stopped && !t.expired(stopped)
 }
 
 // mayReturn reports whether lost messages of o may still be on the disk of a stopped peer.

@@ -37,6 +37,8 @@ type shared struct {
 	self    *origin   // self is the origin of the messages that this peer publishes.
 	links   []*link   // links is in the order in which the links came up.
 
+	transient bool // The tree carries transient messages; see NewTransient.
+
 	// repeating is true after a revert to a snapshot was detected, until the caller has taken all
 	// messages that it must publish again (fork.go).
 	repeating bool

@@ -15,7 +15,7 @@ func (c *talk) queueUp(d, late time.Duration) {
 
 func TestAGraftWaitsForTheLagOfTheTree(t *testing.T) {
 	const late = 2 * time.Second
-	c := newUpgradedLeaf(t)
+	c := newDescribedLeaf(t)
 	c.wait(late)
 	c.queueUp(late, late)
 	c.say(2, "IHAVE b.1")
@@ -27,7 +27,7 @@ func TestAGraftWaitsForTheLagOfTheTree(t *testing.T) {
 
 func TestATreeThatFallsSilentHasNoLag(t *testing.T) {
 	const late = 10 * time.Second
-	c := newUpgradedLeaf(t)
+	c := newDescribedLeaf(t)
 	c.wait(late)
 	c.queueUp(late, late)
 	c.say(2, "IHAVE b.1")
@@ -38,7 +38,7 @@ func TestATreeThatFallsSilentHasNoLag(t *testing.T) {
 }
 
 func TestOneOldMessageIsNoLongQueue(t *testing.T) {
-	c := newUpgradedLeaf(t)
+	c := newDescribedLeaf(t)
 	c.wait(time.Minute)
 	c.msg(1, 'a', 2, 30*time.Second)
 	c.say(2, "IHAVE b.1")
@@ -47,7 +47,7 @@ func TestOneOldMessageIsNoLongQueue(t *testing.T) {
 }
 
 func TestALazyLinkIsNotGraftedAgainWhileTheTreeLags(t *testing.T) {
-	c := newUpgradedLeaf(t)
+	c := newDescribedLeaf(t)
 	c.say(2, "IHAVE b.100")
 	c.wait(20 * time.Millisecond)
 	c.wantSaw("the tree brings nothing", "2 GRAFT b.0", true)
@@ -59,7 +59,7 @@ func TestALazyLinkIsNotGraftedAgainWhileTheTreeLags(t *testing.T) {
 }
 
 func TestMessagesThatAnEagerLinkWithholdsDoNotWaitForTheLag(t *testing.T) {
-	c := newUpgradedLeaf(t)
+	c := newDescribedLeaf(t)
 	c.wait(time.Second)
 	c.queueUp(time.Second, time.Second)
 	c.say(1, "IHAVE b.100")
@@ -68,7 +68,7 @@ func TestMessagesThatAnEagerLinkWithholdsDoNotWaitForTheLag(t *testing.T) {
 }
 
 func TestAnAnnouncedMessageThatIsArrivingOnAnEagerLinkIsNotGrafted(t *testing.T) {
-	c := newUpgradedLeaf(t)
+	c := newDescribedLeaf(t)
 	c.say(1, "IHAVE b.100")
 	c.tree.Partial(c.now, 1, true)
 	c.wait(partialFor / 2)
@@ -76,7 +76,7 @@ func TestAnAnnouncedMessageThatIsArrivingOnAnEagerLinkIsNotGrafted(t *testing.T)
 }
 
 func TestAPrunedLinkIsNotWaitedFor(t *testing.T) {
-	c := newUpgradedLeaf(t)
+	c := newDescribedLeaf(t)
 	c.say(2, "IHAVE b.100")
 	c.wait(2 * graftDelayMin)
 	c.wantSaw("the tree brings nothing", "2 GRAFT b.0", true)

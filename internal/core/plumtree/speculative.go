@@ -24,9 +24,7 @@ import (
 //   - An eager link has no window once the neighbor has measured that its connection is fast.
 //     Duplicates cost little there, and a graft for each window would turn all later messages into
 //     detours. A lazy link keeps its window, since the tree delivers the same messages.
-//   - A neighbor of release 0.6.0 does not measure its connection, and has a window only on a lazy
-//     link. A neighbor of an earlier release has no window, because it does not graft again
-//     immediately.
+//   - Transient messages, and those of a send-only peer, have no window.
 
 const (
 	// speculativeBytes is the initial send window for messages that the neighbor may also be
@@ -78,7 +76,7 @@ func (p *push) limitBacklog(l *link) {
 	for _, o := range p.origins {
 		v := &l.view(o).push
 		v.speculative = o.Upto
-		v.withheld = 0 // A neighbor of an earlier release must get the withheld messages now.
+		v.withheld = 0 // A neighbor that has no window on an eager link must get the withheld messages now.
 	}
 }
 
@@ -100,7 +98,7 @@ func (p *push) isSpeculative(l *link, e *journal.Entry) bool {
 	case p.toAll || p.cfg.Flood || planted.On(planted.IgnoreFullLine):
 		return false
 	case !p.eager(l):
-		return l.far.Answers
+		return l.takesNotes
 	}
 	return l.far.Windowed && (e.Flags&journal.Detour != 0 || e.Seq <= l.views[e.Slot].push.speculative)
 }

@@ -11,14 +11,14 @@ import (
 // perWindow is how many messages of bulk fit into speculativeBytes.
 const perWindow = 4
 
-// These are neighbors of this release: one whose line is not known, and one whose line is wide.
+// These are described neighbors: one whose line is not known, and one whose line is wide.
 var (
-	unmeasured = lack.Neighbor{Answers: true, Windowed: true, Withholds: true}
-	wide       = lack.Neighbor{Answers: true, Withholds: true}
+	unmeasured = lack.Neighbor{Windowed: true, Withholds: true}
+	wide       = lack.Neighbor{Withholds: true}
 )
 
-// newUpgradedLeaf has link 1 to its parent, the lazy link 2, and message a1. Both neighbors are of this release.
-func newUpgradedLeaf(t *testing.T) *talk {
+// newDescribedLeaf has link 1 to its parent, the lazy link 2, and message a1. Both neighbors are described.
+func newDescribedLeaf(t *testing.T) *talk {
 	c := newSlowLeaf(t)
 	c.tree.Describe(1, unmeasured)
 	c.tree.Describe(2, unmeasured)
@@ -44,7 +44,7 @@ func (c *talk) wantSent(why string, link int, origin byte, want uint64) {
 }
 
 func TestDetoursAreOnlyAnnouncedBeyondTheWindow(t *testing.T) {
-	c := newUpgradedLeaf(t)
+	c := newDescribedLeaf(t)
 	c.bulk(2, 'b', 1, 100)
 	c.wantSent("the parent may be getting them on another link", 1, 'b', perWindow)
 	c.wantSaw("it learns what it can ask for", "1 IHAVE b.100", true)
@@ -56,7 +56,7 @@ func TestDetoursAreOnlyAnnouncedBeyondTheWindow(t *testing.T) {
 }
 
 func TestAWindowDoublesOnlyWhenItHasArrived(t *testing.T) {
-	c := newUpgradedLeaf(t)
+	c := newDescribedLeaf(t)
 	c.bulk(1, 'b', 1, 100)
 	c.say(2, "GRAFT b.0")
 	c.wantSent("the first window", 2, 'b', 2*perWindow)
@@ -79,7 +79,7 @@ func TestTheNextWindowOfALongBacklogComesAtOnce(t *testing.T) {
 }
 
 func TestANewLinkOfTheTreeGetsOneWindowOfTheBacklog(t *testing.T) {
-	c := newUpgradedLeaf(t)
+	c := newDescribedLeaf(t)
 	c.bulk(1, 'b', 1, 100)
 	c.say(2, "FOLLOW")
 	c.wantSent("its former parent may have queued the rest", 2, 'b', perWindow)
@@ -97,7 +97,7 @@ func TestANeighborOfAnEarlierReleaseHasNoWindow(t *testing.T) {
 }
 
 func TestALinkThatPausesIsGraftedAgainOnce(t *testing.T) {
-	c := newUpgradedLeaf(t)
+	c := newDescribedLeaf(t)
 	c.say(2, "IHAVE a.100")
 	c.wait(20 * time.Millisecond)
 	c.wantSaw("the tree brings nothing", "2 GRAFT a.1", true)
@@ -111,7 +111,7 @@ func TestALinkThatPausesIsGraftedAgainOnce(t *testing.T) {
 }
 
 func TestWhatAnEagerLinkWithholdsHoldsPublishersBack(t *testing.T) {
-	c := newUpgradedLeaf(t)
+	c := newDescribedLeaf(t)
 	c.bulk(2, 'b', 1, 100)
 	c.wantSent("they are detours", 1, 'b', perWindow)
 	if !c.tree.flow.held {
@@ -124,7 +124,7 @@ func TestWhatAnEagerLinkWithholdsHoldsPublishersBack(t *testing.T) {
 }
 
 func TestAWideLineHasNoWindowInTheTree(t *testing.T) {
-	c := newUpgradedLeaf(t)
+	c := newDescribedLeaf(t)
 	c.bulk(2, 'b', 1, 100)
 	c.wantSent("the parent has measured nothing", 1, 'b', perWindow)
 	c.tree.Describe(1, wide)

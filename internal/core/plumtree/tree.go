@@ -94,7 +94,7 @@ func New(cfg Config, rng *rand.Rand) *Tree {
 // hole at once, unless another neighbor may fill it.
 func NewTransient(cfg Config, rng *rand.Rand) *Tree {
 	t := New(cfg, rng)
-	t.repair.transient = true
+	t.transient = true
 	return t
 }
 

@@ -15,8 +15,8 @@ import (
 //   - For a verdict we send each neighbor the note "tell". The neighbor sends all its marks, and
 //     then the note "told". Each link has at most one open request, which serves all waiting
 //     verdicts.
-//   - A neighbor of an earlier release does not answer. Any frame from it shows at least that the
-//     link works.
+//   - A link without notes brings no answer, as at a send-only peer. Any frame on it shows at
+//     least that the link works.
 //   - We stop waiting for a neighbor after 30 seconds, or when its link ends. The verdict then
 //     reports the cause lack.Unreached.
 //   - Once a second, we send a lagging neighbor the marks of the messages queued for it, as rumors
@@ -42,7 +42,7 @@ type wordLink struct {
 
 const (
 	// noteTell asks a neighbor for all its high-water marks. The neighbor sends them, and then
-	// noteTold. Release 0.6.0 fills in the note's Count and Age, which we ignore.
+	// noteTold.
 	noteTell wire.NoteKind = "tell"
 	noteTold wire.NoteKind = "told"
 	// tellLagEvery is how often we send our marks to a neighbor that is behind.
@@ -50,9 +50,11 @@ const (
 )
 
 // Describe records the properties that the neighbor on conn has reported about itself.
+// From then on, the link carries notes.
 func (t *Tree) Describe(conn wire.Conn, far lack.Neighbor) {
 	if l := t.link(conn); l != nil {
 		l.far = far
+		l.takesNotes = true
 		t.push.onDescribed(l)
 	}
 }
@@ -95,10 +97,10 @@ func (w *word) noteMarks(l *link) {
 	}
 }
 
-// onBytes is called when any data arrives on l. For a neighbor of an earlier release, that counts
-// as an answer.
+// onBytes is called when any data arrives on l. On a link without notes, that counts as an
+// answer.
 func (w *word) onBytes(l *link) {
-	if l.ready && !l.far.Answers {
+	if l.ready && !l.takesNotes {
 		l.word.heardAt = w.now
 	}
 }
@@ -136,7 +138,7 @@ func (w *word) heardSince(at instant) (v lack.Verdict) {
 // askAt returns when to ask the neighbor on l for its marks.
 func (w *word) askAt(l *link) instant {
 	open := l.word.askedAt > l.word.heardAt
-	if open || l.word.heardAt >= w.wanted || !l.counts() || !l.far.Answers {
+	if open || l.word.heardAt >= w.wanted || !l.counts() || !l.takesNotes {
 		return never
 	}
 	return max(w.now, w.wanted)
@@ -154,7 +156,7 @@ func (w *word) advance() {
 			l.word.askedAt = w.now
 			w.send(l, wire.AppendNote(nil, wire.Note{Kind: noteTell}))
 		}
-		if tellsLag && l.far.Answers && l.full && w.push.open(l) {
+		if tellsLag && l.takesNotes && l.full && w.push.open(l) {
 			w.tellLag(l)
 		}
 	}

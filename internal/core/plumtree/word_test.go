@@ -16,7 +16,7 @@ func TestAVerdictNeedsTheWordOfEveryNeighborThatStays(t *testing.T) {
 		neighbors := append([]string{"answers"}, others...)
 		c := newTalk(t, len(neighbors))
 		for i, kind := range neighbors {
-			c.tree.Describe(wire.Conn(i+1), lack.Neighbor{Answers: true, Visitor: kind == "visitor"})
+			c.tree.Describe(wire.Conn(i+1), lack.Neighbor{Visitor: kind == "visitor"})
 		}
 		c.tree.SenderUp(c.now, 9)
 		c.wait(time.Second)

@@ -89,12 +89,15 @@
 // The message of peer-2 is traced, so it carries its publisher's context and this hop's span; those of peer-1 are not.
 // Then a neighbor of peer-2 cannot keep up for a moment, so peer-2 asks for less. Later peer-2 itself takes nothing for
 // so long that peer-1 no longer keeps number 95. In the end peer-2 hears of a lower root, to which another link leads.
-// Package plumtree says what the frames from ORIGIN to DONE mean.
+// Package plumtree says what the frames from ORIGIN to DONE mean. Of the notes (see [Note]), the session shows only the one
+// with the capabilities, without which a peer is refused.
 //
 //	> HELLO 3 c4f5a58656eef5109dcec3ad077dec6c peer-2 49153 0/3 0/6 - 0 812 urgent 00-c8d04605312f8088cbedc0dcb63ac19a-3bf98798cae97950-01
 //	< HELLO 3 0b7c9d2e51f04a68b3c7d2e9f0a1b2c3 peer-1 49152 2/3 1/6 0b7c9d2e51f04a68b3c7d2e9f0a1b2c3 17 35410 urgent 00-c8d04605312f8088cbedc0dcb63ac19a-6e1d0f2a9b8c7d55-01
 //	< WELCOME
+//	< ORIGIN 0 00000000000000000000000000000000.0 can,253,0
 //	< ROOT 0b7c9d2e51f04a68b3c7d2e9f0a1b2c3 17 0
+//	> ORIGIN 0 00000000000000000000000000000000.0 can,253,0
 //	> IHAVE
 //	< ORIGIN 0 0b7c9d2e51f04a68b3c7d2e9f0a1b2c3.18e1f3a9c55 peer-1
 //	< IHAVE 0.94

@@ -13,10 +13,6 @@ import (
 // A note is encoded as an ORIGIN frame with an all-zero peer ID, which no real publisher has:
 //
 //	ORIGIN 0 00000000000000000000000000000000.SUBJECT KIND,COUNT,AGE
-//
-// An older peer reads a note as an ordinary ORIGIN frame, which assigns the number 0 to a publisher on that link. That is
-// harmless before the link's real publisher 0 is defined, but would overwrite the definition afterward. So a peer sends its
-// first notes before any other ORIGIN frame. It sends further notes only if the neighbor has sent notes too.
 type Note struct {
 	Kind    NoteKind
 	Subject uint64        // identifies a clock or a publisher, or holds a digest; encoded in hex
@@ -33,15 +29,14 @@ const (
 	NoteUsed  NoteKind = "used"  // clock Subject started Age ago, and a reader's position used it Count milliseconds ago
 	// NoteCovers says that the sender can account for all messages of the period Age before now: each is either available or
 	// known to be missing. Count is 1 if a peer that does not support notes has been part of the mesh. Subject is 1 if all peers
-	// of that period have passed nonces on. Older releases do not, and send 0.
+	// of that period have passed nonces on.
 	NoteCovers NoteKind = "covers"
-	NoteGone   NoteKind = "gone"   // message Count of publisher Subject, published Age ago, is no longer available
-	NoteLacks  NoteKind = "lacks"  // message Count of publisher Subject exists, but has not arrived yet
-	NoteLate   NoteKind = "late"   // a message was published Age ago, and arrived late, Count milliseconds ago
-	NoteKeeps  NoteKind = "keeps"  // the sender's retention limits: Age is the time, and Count is the size in bytes
-	NoteValues NoteKind = "values" // Subject is the digest of the sender's kept values, and Count that of its deletions
+	NoteGone   NoteKind = "gone"  // message Count of publisher Subject, published Age ago, is no longer available
+	NoteLacks  NoteKind = "lacks" // message Count of publisher Subject exists, but has not arrived yet
+	NoteLate   NoteKind = "late"  // a message was published Age ago, and arrived late, Count milliseconds ago
+	NoteKeeps  NoteKind = "keeps" // the sender's retention limits: Age is the time, and Count is the size in bytes
 
-	NoteCan NoteKind = "can" // Count holds the sender's capability flags, such as CanRounds
+	NoteCan NoteKind = "can" // Count holds the sender's capability flags; see CanAll
 	// NoteTable carries the digest of the sender's table of values in Subject. Count is the number of hops from the sender to
 	// the nearest peer that has all values.
 	NoteTable NoteKind = "table"
@@ -56,13 +51,6 @@ const (
 	NoteDisk NoteKind = "disk"
 	// NoteDiskless says that a peer without a disk was a neighbor of a peer with a disk, Age ago.
 	NoteDiskless NoteKind = "diskless"
-)
-
-// Capability flags in the Count of a NoteCan. A peer sends newer frame types only to a neighbor that has set the matching flag.
-const (
-	CanRounds    = 1 << iota // the peer accepts SUMS, VALUE and SYNCED frames
-	CanOnlyVisit             // the peer is short-lived, so other peers should not rely on it
-	CanLanes                 // the peer supports transient messages (LANE frames) and messages with a time to live
 )
 
 // noteOrigin is the prefix of the origin in a note's frame.

@@ -7,7 +7,7 @@ import (
 )
 
 // This file has the frames of a round: the anti-entropy exchange in which two neighbors compare their kept values. A peer sends
-// these frames only to a neighbor that has announced [CanRounds].
+// these frames only to a neighbor that has announced its capabilities.
 
 // Buckets is the number of hash buckets in a table of kept values. A topic's bucket is the first byte of its SHA-256.
 const Buckets = 256

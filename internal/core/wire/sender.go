@@ -8,7 +8,7 @@ package wire
 //	00    the sender's             Only the sender has recorded a span.
 //	00    from MessageContext      No span was recorded.
 //
-// Releases before 0.10.0 write only the first and the last form, but relay and store all three.
+// Stored messages of releases before 0.10.0 have only the first and the last form.
 
 // UntracedContext returns the context that travels with a message that peers do not trace.
 // sender is the context in which the message was sent, or zero.

@@ -12,8 +12,8 @@ import (
 //	bytes 4 to 7   the time in microseconds, rounded up, modulo 2^32
 //
 // The hash makes the ID unique within its trace. It also tells a receiver whether it may compare the time with its own
-// clock, because the hash matches only if both clocks have the same name. The random span IDs of earlier releases do not
-// match. Such an ID is an ordinary span ID to everything else, and the protocol never depends on it.
+// clock, because the hash matches only if both clocks have the same name.
+// Such an ID is an ordinary span ID to everything else, and the protocol never depends on it.
 
 // MaxStampAge is the greatest age that Stamp.Age can tell. The time in a span ID repeats after 71 minutes.
 const MaxStampAge = 30 * time.Minute

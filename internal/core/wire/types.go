@@ -224,7 +224,7 @@ const (
 	VerbOld
 	VerbMore
 	VerbDone
-	VerbSums // from here on: only for peers that have noted that they can
+	VerbSums // from here on: the rounds' and the lanes'
 	VerbValue
 	VerbSynced
 	VerbLane
@@ -255,7 +255,7 @@ const (
 	ReasonDuplicate Reason = "duplicate"       // the pair has a link already
 	ReasonReplaced  Reason = "replaced"        // a newer link of the same pair took its place
 	ReasonSelf      Reason = "self"            // dialled oneself, or one's own ID is claimed
-	ReasonVersion   Reason = "version"         // another protocol version
+	ReasonVersion   Reason = "version"         // another protocol version, or a release before OldestRelease
 	ReasonSiphoner  Reason = "siphoner"        // takes more than it serves, and its share is full
 	ReasonProbed    Reason = "probed"          // the probe or dial-back is done
 	ReasonTimeout   Reason = "timeout"         // silent for too long

@@ -33,14 +33,6 @@ type earlyValue struct {
 	distant bool // The message may be in flight although no neighbor has it yet.
 }
 
-// TakesEarly records that a neighbor understands noteEarly. Any other neighbor gets a value only
-// once it is no longer early, because its readers would skip the topic's earlier updates.
-func (r *Rounds) TakesEarly(conn wire.Conn) {
-	if l := r.link(conn); l != nil {
-		l.takesEarly = true
-	}
-}
-
 // markIfEarly is called for a value that has entered the table without its message.
 func (r *Rounds) markIfEarly(v *values.Value, distant bool) {
 	e := earlyValue{topic: v.Topic, stamp: v.Stamp, since: r.now, distant: distant}

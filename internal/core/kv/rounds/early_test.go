@@ -38,22 +38,10 @@ func TestARelayedValueIsEarlyWhileTheBacklogMoves(t *testing.T) {
 	last := m.add("last")
 	last.backlogUntil = time.Minute
 	m.link(n, last)
-	n.TakesEarly(last.conn)
 	m.run(time.Minute)
 	m.wantEarly(last, true)
 	m.run(progressTimeout)
 	m.wantEarly(last, false)
-}
-
-func TestAnEarlierReleaseGetsNoEarlyValue(t *testing.T) {
-	m, n := behindABacklog(t)
-	old := m.add("old")
-	m.link(n, old)
-	m.run(time.Second)
-	m.want(old, Loading, 0)
-	n.expected = false
-	m.run(time.Second)
-	m.wantEarly(old, false)
 }
 
 func TestASavedValueIsEarlyAgainIfTheLogLacksItsMessage(t *testing.T) {

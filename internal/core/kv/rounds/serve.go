@@ -52,9 +52,6 @@ func (r *Rounds) serve(l *link) {
 		if v == nil {
 			continue
 		}
-		if v.Early && !l.takesEarly {
-			break
-		}
 		if v.Early {
 			frames = wire.AppendNote(frames, wire.Note{Kind: noteEarly})
 		}

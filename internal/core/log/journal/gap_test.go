@@ -60,7 +60,7 @@ func (p *peer) wait(d time.Duration) {
 func (p *peer) learnFrom(neighbor *peer) {
 	p.Advance(p.wall())
 	neighbor.Advance(neighbor.wall())
-	for _, note := range neighbor.Notes() {
+	for _, note := range neighbor.AllNotes() {
 		var f wire.Frame
 		if _, err := wire.Decode(wire.AppendNote(nil, note), &f); err != nil {
 			p.t.Fatal(err)
@@ -221,7 +221,7 @@ func TestNeighborWithoutNotes(t *testing.T) {
 		first.wait(test.away)
 		second := first.another(0)
 		c := second.resume(position)
-		second.LearnUptime(second.wall().Add(-test.uptime))
+		second.Learn(wire.Note{Kind: wire.NoteCovers, Count: 1, Age: min(test.uptime, testRetain)}, second.wall())
 		second.wait(discoveryFor)
 		second.receive(run("a", 1), "next", *first.now)
 		c.want(test.want)

@@ -273,7 +273,7 @@ func TestTheLogHandsItsEventsToTheEvidence(t *testing.T) {
 		wire.NoteLacks:    func(p *peer) { p.LearnGoneThere(wire.Note{Kind: wire.NoteGone, Subject: 7, Count: 1}, p.wall()) },
 		wire.NoteGone:     func(p *peer) { p.origin(anna).Lost = 1; p.Review() },
 		wire.NoteLate:     func(p *peer) { p.HeldUp(0, p.clock.now()) },
-		wire.NoteCovers:   func(p *peer) { p.LearnUptime(p.at(-time.Second)) },
+		wire.NoteCovers:   func(p *peer) { p.Learn(wire.Note{Kind: wire.NoteCovers, Age: time.Minute}, p.wall()) },
 		wire.NoteDiskless: func(p *peer) { p.Restore(new(Saved), Table{}); p.Met(false) },
 	} {
 		p := firstPeer(t)
@@ -285,7 +285,7 @@ func TestTheLogHandsItsEventsToTheEvidence(t *testing.T) {
 	}
 	for _, history := range []bool{false, true} {
 		p := firstPeer(t)
-		p.LearnUptime(p.clock.started)
+		p.Learn(wire.Note{Kind: wire.NoteCovers, Age: p.clock.now()}, p.wall())
 		p.wait(time.Minute)
 		if history {
 			series{p, anna, -time.Minute}.backfills(1)

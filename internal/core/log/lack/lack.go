@@ -92,7 +92,6 @@ func (v Verdict) And(other Verdict) Verdict {
 
 // Neighbor contains what the remote peer of a link has reported about itself.
 type Neighbor struct {
-	Answers bool // the neighbor reports all its high-water marks on request
 	// Windowed means that this peer uses a send window toward the neighbor, even if the link is part of the broadcast tree. It
 	// does so unless the connection is known to have high bandwidth. The window limits the messages that the neighbor may
 	// already have.
@@ -101,8 +100,6 @@ type Neighbor struct {
 	Visitor   bool // the neighbor is short-lived, so its reports do not count
 	LessRoom  bool // the neighbor's size limit is clearly lower than this peer's
 	MoreRoom  bool // the neighbor's size limit is clearly higher than this peer's
-
-	TakesHeld bool // the neighbor understands the note that marks messages as late, and gives their hold
 
 	Retain time.Duration // the neighbor's retention time; 0 if it is unknown
 }
@@ -146,8 +143,6 @@ type Obstacle string
 const (
 	// NobodyThere means that the peer has no long-running neighbor.
 	NobodyThere Obstacle = "alone"
-	// OlderRelease means that the neighbor runs a release that cannot report which messages it has.
-	OlderRelease Obstacle = "older-release"
 	// NoDisk means that the peer has a data folder, and the neighbor has none.
 	NoDisk Obstacle = "no-disk"
 	// KeepsLess means that the neighbor's limits are too small for the peer's messages or values.

@@ -154,10 +154,8 @@ func TestANewNeighborIsToldOfLastMessagesThatItCannotGetHere(t *testing.T) {
 	p.evicted = []uint64{6, 9}
 	p.wait(testRetain - time.Second)
 	want := []wire.Note{gone(9, 3, testRetain-time.Second), gone(7, 1, testRetain+time.Second)}
-	for _, notes := range [][]wire.Note{p.Notes(p), p.ShortNotes(p)} {
-		if got := ofKind(wire.NoteGone, notes); !slices.Equal(got, want) {
-			t.Errorf("it tells %v, want %v", got, want)
-		}
+	if got := ofKind(wire.NoteGone, p.Notes(p)); !slices.Equal(got, want) {
+		t.Errorf("it tells %v, want %v", got, want)
 	}
 }
 

@@ -11,13 +11,15 @@ import (
 // 8:00 to 10:00, and B joins it at 9:00. B's coverage then begins at 8:00: for any message since
 // then, B either has the message or knows that it is missing.
 type coverage struct {
-	since       time.Duration // every message published since this time is either available or known to be absent
-	mixed       bool          // the mesh has had a peer of an older release, which does not pass shared clocks on
-	dropsNonces bool          // the mesh has had a peer of an older release, which does not pass nonces on
+	since time.Duration // every message published since this time is either available or known to be absent
+
+	// A mesh that was upgraded while it ran may once have had a peer of a release before 0.10.0.
+	mixed       bool // such a peer has not passed shared clocks on
+	dropsNonces bool // such a peer has not passed nonces on
 }
 
 // allPassNonces is a flag in the Subject of a wire.NoteCovers. It says that every peer of the mesh
-// forwards nonces (continuity.go). Older releases leave the Subject 0.
+// forwards nonces (continuity.go).
 const allPassNonces = 1
 
 func (c coverage) fact() fact {
@@ -33,12 +35,6 @@ func (c coverage) fact() fact {
 
 func (f fact) coverage() coverage {
 	return coverage{since: f.at, mixed: f.count > 0, dropsNonces: f.subject != allPassNonces}
-}
-
-// LearnUptime records the start time of a neighbor whose release is too old to report lost
-// messages. This peer assumes that the neighbor has all unexpired messages since that time.
-func (e *Evidence) LearnUptime(started time.Time) {
-	e.cover(coverage{since: max(e.Instant(started), e.Now()-e.Retention()), mixed: true, dropsNonces: true})
 }
 
 // cover learns from a neighbor how far back its unbroken chain of running peers leads. If that is

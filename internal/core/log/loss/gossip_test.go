@@ -62,7 +62,7 @@ func TestNewsAndNotesTellAllThatAPeerKnows(t *testing.T) {
 			case 8:
 				p.UseClock()
 			case 9:
-				p.LearnUptime(p.wall().Add(-anyAge.Draw(t, "uptime")))
+				p.hear(wire.Note{Kind: wire.NoteCovers, Count: 1, Age: anyAge.Draw(t, "uptime")})
 			default:
 				p.hear(p.anyNote(t))
 			}
@@ -273,16 +273,6 @@ func TestARecordWithTheNeighborsOfAnEarlierReleaseOpens(t *testing.T) {
 	next.Restore(next, Saved{Record: record, HasRecord: true, Written: p.wall(), Newest: timing.LongAgo})
 	if !next.WasLinked() {
 		t.Errorf("the notes after the neighbor's are lost: %q", record)
-	}
-}
-
-func TestANeighborWithoutNotesVouchesForItsUptimeUpToTheRetention(t *testing.T) {
-	for uptime, covers := range map[time.Duration]time.Duration{time.Minute: time.Minute, time.Hour: testRetain} {
-		p := newPeer(1)
-		p.LearnUptime(testStart.Add(-uptime))
-		if got := ofKind(wire.NoteCovers, p.Notes(p)); got[0].Age != covers || got[0].Count != 1 {
-			t.Errorf("after %v it tells %v", uptime, got)
-		}
 	}
 }
 

@@ -34,8 +34,8 @@ const (
 	maxSuspicions = 16
 	// maxNews is how many notes a peer forwards in one batch, so that a faulty neighbor cannot
 	// flood the mesh with notes. If there are more, the peer sends all its evidence again, at most
-	// once per resendEvery.
-	maxNews = MaxShortNotes
+	// once per resendEvery. It allows for all clocks and late arrivals, and 64 missing messages.
+	maxNews = 5 + maxLate + maxClocks + 64
 	// maxReported is the number of publishers for which a cursor remembers the losses that it has
 	// reported. At the limit, the cursor forgets them all. It could then count a loss twice, so
 	// from then on it reports only that messages may be missing, without a count.

@@ -22,12 +22,6 @@ const (
 	// MaxNotes is the maximum number of notes that Notes returns: one for each entry of each table,
 	// plus seven notes that occur at most once.
 	MaxNotes = 7 + maxNonces + maxDoubts + maxSuspicions + maxLate + maxClocks + 2*maxAbsences
-	// MaxShortNotes is the maximum number of notes that ShortNotes returns. A peer of release 0.3
-	// accepts this many notes on a new link.
-	MaxShortNotes = 5 + maxLate + maxClocks + 2*shortAbsences
-	// shortAbsences is how many gone messages, and how many expected messages, a peer of release
-	// 0.3 stores.
-	shortAbsences = 32
 	// resendEvery is the minimum interval at which a peer sends all its evidence to its neighbors
 	// again.
 	resendEvery = time.Second
@@ -95,26 +89,14 @@ func (e *Evidence) News(log Log) []wire.Note {
 	return notes
 }
 
-// Notes returns the peer's whole state as notes (control frames) for a new neighbor. A peer of
-// release 0.3 reads only a limited number of notes, so those that it can use come first.
+// Notes returns the peer's whole state as notes (control frames) for a new neighbor.
 func (e *Evidence) Notes(log Log) []wire.Note {
 	gone, mark := e.goneHere(log, e.limits.absences)
 	lacking := e.lackingHere(log, e.limits.absences)
-	goneFirst := min(len(gone), shortAbsences)
-	lackingFirst := min(len(lacking), shortAbsences)
 	return e.asNotes(slices.Concat(
-		e.openingFacts(), gone[:goneFirst].facts(wire.NoteGone), lacking[:lackingFirst].facts(wire.NoteLacks),
-		gone[goneFirst:].facts(wire.NoteGone), lacking[lackingFirst:].facts(wire.NoteLacks), mark.facts(),
+		e.openingFacts(), gone.facts(wire.NoteGone), lacking.facts(wire.NoteLacks), mark.facts(),
 		mark.redatedFacts(), e.doubtFacts(0), e.suspicionFacts(), e.continuity.live.facts(),
 	))
-}
-
-// ShortNotes is like Notes, but returns at most MaxShortNotes notes. It names fewer of the missing
-// messages. One wire.NoteDropped gives the time of the newest lost message that was left out.
-func (e *Evidence) ShortNotes(log Log) []wire.Note {
-	gone, mark := e.goneHere(log, shortAbsences)
-	lacking := e.lackingHere(log, shortAbsences-1)
-	return e.asNotes(slices.Concat(e.openingFacts(), gone.facts(wire.NoteGone), lacking.facts(wire.NoteLacks), mark.facts()))
 }
 
 // openingFacts returns what a new neighbor is sent before the lists of missing messages: which

@@ -100,8 +100,8 @@ func (e *Evidence) learnDiskless(at time.Duration) {
 	}
 }
 
-// diskFact says that the mesh has a data folder. It includes this peer's retention time, which
-// peers of release 0.6.0 read.
+// diskFact says that the mesh has a data folder. It includes this peer's retention time if
+// the folder is its own.
 func (e *Evidence) diskFact() fact {
 	f := fact{kind: wire.NoteDisk, at: e.Now()}
 	if e.disks.saves {

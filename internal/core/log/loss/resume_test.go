@@ -60,7 +60,7 @@ func TestAReaderThatWasPlacedByAWrongWallClockIsToldWhenItsClockIsLearned(t *tes
 	for wrongBy, gaps := range map[time.Duration]uint64{0: 0, timing.Slack / 2: 0, time.Minute: 1} {
 		p := newPeer(1)
 		p.idle(time.Hour)
-		p.LearnUptime(testStart)
+		p.hear(wire.Note{Kind: wire.NoteCovers, Count: 1, Age: testRetain})
 		r := p.resume(positionAt(55*time.Minute, 99))
 		r.want(t, 0, 0)
 		r.want(t, 0, 0)

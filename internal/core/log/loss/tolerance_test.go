@@ -60,7 +60,7 @@ func TestABackfilledMessageIsDatedNoLaterThanItsPublishersLastOne(t *testing.T) 
 
 func TestThePeersHorizonIsItsMeshsOnlyAfterItHasHadTimeToCatchUp(t *testing.T) {
 	p := newPeer(1)
-	p.LearnUptime(testStart.Add(-time.Minute))
+	p.hear(wire.Note{Kind: wire.NoteCovers, Count: 1, Age: time.Minute})
 	p.wait(goneAtNeighborWait)
 	early := p.horizon()
 	p.wait(1)

@@ -97,14 +97,6 @@ func TestAReaderThatHasReadAllThatAPositionNamesGetsNoGap(t *testing.T) {
 	next.resume(from).want(t, 0, 0)
 }
 
-func TestShortNotesHaveAWatermarkForWhatTheyLeaveOut(t *testing.T) {
-	p := newPeer(1)
-	from := lostBehindOthers(p, shortAbsences)
-	next := newPeer(2)
-	next.hear(p.ShortNotes(p)...)
-	next.resume(from).want(t, 0, 1)
-}
-
 func TestNotesNameTheNewestExpiredPublishersAndMarkTheRest(t *testing.T) {
 	p := smallPeer(1)
 	for id := range uint64(20) {

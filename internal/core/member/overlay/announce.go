@@ -108,6 +108,9 @@ func (o *Overlay) Heard(now time.Time, from netip.AddrPort, a *wire.Announcement
 		o.counts.limit("announcements")
 		return false
 	}
+	if o.heardOutdated(addr, a) {
+		return false
+	}
 	if a.Leaving {
 		// A link has its own goodbye: a datagram, which anybody can forge, does not end it.
 		if p := o.at(addr); p != nil && p.id == a.ID && !p.linked {

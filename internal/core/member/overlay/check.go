@@ -70,6 +70,7 @@ func (o *Overlay) Check() error {
 		{"senders", senders, maxSenders},
 		{"dials at once", dials, maxDialing},
 		{"candidates in another part", len(o.mix.far), maxPassive},
+		{"outdated peers", len(o.outdated), maxOutdated},
 		{"roots remembered", len(o.root.seen), maxSeen},
 	} {
 		if b.n > b.most {

@@ -25,8 +25,7 @@ import (
 const guestPart = 6
 
 // beyondShareMark is a flag in the purpose field of the accepting peer's HELLO. It tells a guest that its slot exceeds the
-// share that is set aside for guests. Reusing PurposeVerify is safe: a dial for a link never has this purpose, and earlier
-// releases ignore the accepting peer's purpose.
+// share that is set aside for guests. Reusing PurposeVerify is safe: a dial for a link never has this purpose.
 const beyondShareMark = wire.PurposeVerify
 
 // isVerifiedServer reports whether the remote peer of c is known not to be a guest. Such a peer has answered a dial at its

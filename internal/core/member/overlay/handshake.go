@@ -112,11 +112,13 @@ func (o *Overlay) onHello(c *conn, h *wire.Hello) {
 		c.addr, c.purpose = netip.AddrPortFrom(c.remote.Addr(), h.Port), h.Purpose
 		c.parent, c.context = h.Context, o.span(h.Context)
 	}
-	switch {
+	switch known := o.recognize(c); {
 	case h.Version != wire.Version:
 		o.close(c, wire.ReasonVersion)
 	case h.Port < wire.MinPort:
 		o.close(c, wire.ReasonFrame)
+	case known != nil:
+		o.turnAway(c, known)
 	case c.out:
 		o.met(c, expected)
 	case h.ID == o.cfg.ID:

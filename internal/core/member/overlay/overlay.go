@@ -55,6 +55,8 @@ type Overlay struct {
 	dropped *peer   // the last candidate that trim dropped, whose memory the next rumour takes; or nil
 	dialing bucket  // dials for links that may still be made
 
+	outdated []*outdated // the peers that we refuse because of their release
+
 	timers   [timers]time.Time
 	root     root
 	line     line

@@ -94,9 +94,9 @@ func (o *Overlay) at(addr netip.AddrPort) *peer {
 	return nil
 }
 
-// possible reports whether p could become a neighbor: it is not one, not ourselves, and not of another mesh.
+// possible reports whether p could become a neighbor: it is not one, not ourselves, not of another mesh, and not outdated.
 func (o *Overlay) possible(p *peer) bool {
-	return !p.foreign && !p.linked && p.id != o.cfg.ID
+	return !p.foreign && !p.linked && p.id != o.cfg.ID && !o.shuns(p.id, p.addr)
 }
 
 // passive reports whether p takes one of the maxPassive places.
@@ -212,7 +212,7 @@ func (o *Overlay) hint(p *peer, within time.Duration) {
 func (o *Overlay) learn(candidates []wire.Candidate, by string, source wire.Context, teller netip.Addr) {
 	for _, k := range candidates {
 		addr := plain(k.Addr)
-		if k.ID == o.cfg.ID || !dialable(addr) || o.linkTo(k.ID) != nil {
+		if k.ID == o.cfg.ID || !dialable(addr) || o.linkTo(k.ID) != nil || o.shuns(k.ID, addr) {
 			continue
 		}
 		if addr.Addr().IsLoopback() && !teller.IsLoopback() {

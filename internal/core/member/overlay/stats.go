@@ -35,10 +35,11 @@ type Stats struct {
 type counts struct {
 	refused, turned, ours, theirs map[wire.Reason]uint64
 	limits                        map[string]uint64
+	outdated                      uint64
 }
 
 func newCounts() counts {
-	return counts{map[wire.Reason]uint64{}, map[wire.Reason]uint64{}, map[wire.Reason]uint64{}, map[wire.Reason]uint64{}, map[string]uint64{}}
+	return counts{map[wire.Reason]uint64{}, map[wire.Reason]uint64{}, map[wire.Reason]uint64{}, map[wire.Reason]uint64{}, map[string]uint64{}, 0}
 }
 
 func (n *counts) limit(what string) { n.limits[what]++ }

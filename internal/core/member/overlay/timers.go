@@ -27,6 +27,7 @@ func (o *Overlay) ring() {
 		switch t {
 		case pingTimer:
 			o.pingAll()
+			o.probeOutdated()
 		case rootTimer:
 			o.root.ring(o)
 		case bridgeTimer:

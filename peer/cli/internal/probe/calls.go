@@ -4,7 +4,6 @@ import (
 	"context"
 	"net"
 	"sync"
-	"time"
 
 	"hearsay/internal/core/wire"
 	"hearsay/peer/keys"
@@ -67,14 +66,6 @@ func (c *calls) has(id wire.ID) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.callers[id]
-}
-
-// wait reports whether the peer with this ID has dialled the doctor. It waits for the call until the timeout ends.
-func (c *calls) wait(ctx context.Context, id wire.ID, within time.Duration) bool {
-	for end := time.Now().Add(within); !c.has(id) && time.Now().Before(end) && ctx.Err() == nil; {
-		time.Sleep(10 * time.Millisecond)
-	}
-	return c.has(id)
 }
 
 func (c *calls) close() {

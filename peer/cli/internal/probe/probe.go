@@ -3,8 +3,7 @@
 //
 // It contacts the multicast group, the addresses in the join list, this machine's own ports, and
 // the peers that it discovers through them. It publishes nothing and does not join the mesh: it
-// announces that it accepts no links, and its handshakes create none. See askOlder for the one
-// exception.
+// announces that it accepts no links, and its handshakes create none.
 package probe
 
 import (

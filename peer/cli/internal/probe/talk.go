@@ -25,8 +25,8 @@ const (
 	// the handshake. If it closes sooner than this, it has rejected us. If it closes later, it has
 	// timed out waiting for our data, which happens after two seconds.
 	remoteTimeoutAfter = 1500 * time.Millisecond
-	// maxRest limits how many bytes the doctor reads after a handshake. It is large because an
-	// older peer starts each link by listing the latest sequence number of every publisher.
+	// maxRest limits how many bytes the doctor reads after a handshake. A peer's answers are
+	// far shorter.
 	maxRest = 1 << 20
 	// winsockRefused is WSAECONNREFUSED. On Windows, no socket returns syscall.ECONNREFUSED.
 	winsockRefused = syscall.Errno(10061)

@@ -104,10 +104,10 @@ func (r *run) visit(ctx context.Context, p *doctor.Peer) []wire.Candidate {
 		return nil
 	}
 	p.Large = r.sendLarge(ctx, *p, replied)
-	if replied {
-		return reply.Neighbors
+	if p.Large != doctor.No {
+		p.Support = r.askRelease(ctx, *p)
 	}
-	return r.askOlder(ctx, p)
+	return reply.Neighbors
 }
 
 // tryNextPorts tries the ports after p's port, as a joining peer does, in case the remote peer has moved to one of them. If it
@@ -171,8 +171,8 @@ func (r *run) ask(ctx context.Context, p *doctor.Peer) (reply doctor.Reply, repl
 }
 
 // sendLarge tests the path MTU. It pads a HELLO to fill a full-size TCP segment, so any answer
-// proves that such segments reach the peer. If bothWays is true, the peer is new enough to pad its
-// answer, and sendLarge checks that direction too.
+// proves that such segments reach the peer. If bothWays is true, the peer has replied to the
+// doctor and so pads its answer, and sendLarge checks that direction too.
 func (r *run) sendLarge(ctx context.Context, p doctor.Peer, bothWays bool) doctor.Result {
 	t, _ := r.greet(ctx, &p, append(r.hello(wire.PurposeProbe, r.ownPort(), wire.Slots{}), doctor.Padding()...))
 	if t == nil {

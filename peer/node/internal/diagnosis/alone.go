@@ -98,6 +98,9 @@ func (m *Monitor) justLogged(cause doctor.Cause) bool {
 		at = time.Unix(0, m.strangerLoggedAt.Load())
 	case doctor.OtherVersion:
 		at = m.shell.WarnedAt(otherVersionText)
+		if m.outdated.loggedAt.After(at) {
+			at = m.outdated.loggedAt
+		}
 	case doctor.Outside:
 		at = m.outsider.at
 	}
@@ -130,7 +133,14 @@ func (m *Monitor) sightings() []doctor.Finding {
 	if heard := m.otherKey.Swap(nil); heard != nil {
 		m.solitude.Heard(heard.at, heard.Stranger)
 	}
-	return m.solitude.Explain(time.Now(), m.links.Setting())
+	found := m.solitude.Explain(time.Now(), m.links.Setting())
+	if f, refusing := m.whyRefusing(); refusing {
+		found = slices.DeleteFunc(found, func(other doctor.Finding) bool {
+			return other.Cause == doctor.NobodyHeard || other.Cause == doctor.MulticastDeaf
+		})
+		found = slices.Insert(found, 0, f)
+	}
+	return found
 }
 
 // whyAlone returns the findings that explain why this peer has no link.

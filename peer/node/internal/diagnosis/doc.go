@@ -16,6 +16,7 @@
 //
 //	alone.go       the peer has no link. obstacle.go summarizes the cause in one sentence
 //	strangers.go   peers with another key or version. locked_out.go covers former machines of this mesh
+//	outdated.go    peers whose release is too old for a link
 //	outside.go     a peer without a key has refused an address
 //	key_file.go    the key file has become unusable
 //	guest.go       the neighbors cannot dial the peer, or it is not on the default port

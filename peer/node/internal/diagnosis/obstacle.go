@@ -28,13 +28,13 @@ func (m *Monitor) Obstacle() string {
 }
 
 // obstacleToResponders is like Obstacle, but explains why a request got no reply. Even if this peer has links, the responder
-// may be unreachable because its peer has a different key.
+// may be unreachable because its peer has a different key or version.
 func (m *Monitor) obstacleToResponders() string {
 	if m.isolation.links == 0 {
 		return m.Obstacle()
 	}
 	for _, f := range m.sightings() {
-		if f.Cause == doctor.OtherKey {
+		if f.Cause == doctor.OtherKey || f.Cause == doctor.OtherVersion {
 			return "check that a responder listens in this mesh, or allow more time; a peer is outside the mesh: " + f.Text + "; " + f.Remedy
 		}
 	}

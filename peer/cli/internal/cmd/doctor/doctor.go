@@ -74,13 +74,14 @@ func (c *Cmd) Run(s *iostreams.Streams, k *kong.Context) error {
 	keyClosed := c.settings.Service && errors.Is(cfg.KeyErr, fs.ErrPermission)
 	var keyed runningStatus
 	var needsKey bool
-	var refused []doctor.Doubt
+	var refused, otherVersions []doctor.Doubt
 	if cfg.KeyErr == nil {
 		var status runningStatus
 		status, cfg.Silent = c.findRunning(ctx)
 		cfg.Running = status.Addr
 		paths = withDiskFailure(paths, status.Warnings)
-		refused = outsiders(status.Warnings)
+		refused = withCause(status.Warnings, doctor.Outside)
+		otherVersions = withCause(status.Warnings, doctor.OtherVersion)
 		if keyed, needsKey = c.keyedPeer(ctx, status); needsKey {
 			cfg.KeyErr = errors.New("the running peer has a key")
 		}
@@ -106,6 +107,7 @@ func (c *Cmd) Run(s *iostreams.Streams, k *kong.Context) error {
 		seen.MissingErr = missingErr.Error()
 	}
 	seen.Outsiders = refused
+	seen.OtherVersions = otherVersions
 	seen.OpenUnasked = c.openUnasked(k, &cfg)
 	seen.Paths = paths
 	seen.MQTT = mqtt

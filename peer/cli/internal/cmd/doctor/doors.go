@@ -26,10 +26,10 @@ func (c *Cmd) openUnasked(k *kong.Context, cfg *probe.Config) (refusals []string
 	return refusals
 }
 
-// outsiders returns the running peer's warnings about addresses outside a perimeter.
-func outsiders(warnings []node.Warning) (found []doctor.Doubt) {
+// withCause returns the running peer's warnings that have the cause.
+func withCause(warnings []node.Warning, cause doctor.Cause) (found []doctor.Doubt) {
 	for _, w := range warnings {
-		if w.Cause == string(doctor.Outside) {
+		if w.Cause == string(cause) {
 			found = append(found, doctor.Doubt{Text: w.Text, Remedy: w.Remedy})
 		}
 	}
