@@ -20,7 +20,6 @@ const (
 )
 
 // holding describes a neighbor's log, as of its last noteLogSize. The zero value means that the neighbor has not sent one.
-// Releases before 0.7.0 never do.
 type holding struct {
 	reported bool
 	count    uint64
