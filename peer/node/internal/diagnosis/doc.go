@@ -22,7 +22,7 @@
 //	guest.go       the neighbors cannot dial the peer, or it is not on the default port
 //	links.go       links go up or down, flap, or are evicted. changes.go records recent changes for the status
 //	retention.go   the size limit evicts messages before their retention time ends
-//	values.go      the value table is full, a wrong clock overwrote a value, or a neighbor runs an earlier release
+//	values.go      the value table is full, or a wrong clock overwrote a value
 //
 // The Monitor gets its evidence as the transport's Observer, and from the protocol core's events and effects. Its methods must be
 // called on the event loop, unless they take a context or their comment says otherwise.
