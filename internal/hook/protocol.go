@@ -118,8 +118,6 @@ type Event struct {
 	Reason  string        `json:"reason,omitempty"` // of link-up: out or in
 	Took    time.Duration `json:"took_ns,omitempty"`
 	Message *api.Message  `json:"message,omitempty"`
-	// Copy says that Message is a copy of a kept value, which readers do not get. The logs of earlier releases may hold such copies.
-	Copy bool `json:"copy,omitempty"`
 }
 
 var kinds = map[node.EventKind]string{
@@ -141,7 +139,6 @@ func toEvent(e *node.Event) *Event {
 			m.TTLMS = e.Message.TTL.Milliseconds()
 		}
 		out.Message = &m
-		out.Copy = e.Message.Copy
 	}
 	return out
 }

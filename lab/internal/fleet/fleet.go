@@ -130,8 +130,6 @@ const (
 	Leak      Kind = "leak"      // a cut no longer holds; Reason names the node or container that joins its sides
 
 	// Of these, Message may have no more than its ID and its number.
-	Copied    Kind = "copied"    // Peer published Message as a copy of a kept value, which no reader gets
-	GotCopy   Kind = "got-copy"  // Peer received such a copy
 	Saved     Kind = "saved"     // Peer acknowledged its Message, which is on its disk
 	Recovered Kind = "recovered" // Peer has Message from before its start, from its disk or from a neighbor; only with Config.Data
 )

@@ -24,10 +24,9 @@ type ledger struct {
 	tables   *valueTables
 	expected *expectations
 
-	measures    measures          // the totals, of which the figures are made
-	byPeer      map[int]*receipts // what the present run of each peer has published and received
-	valueCopies int               // how many copies of values all peers have published
-	saves       bool              // the peers have data folders, or acknowledge as if they had
+	measures measures          // the totals, of which the figures are made
+	byPeer   map[int]*receipts // what the present run of each peer has published and received
+	saves    bool              // the peers have data folders, or acknowledge as if they had
 }
 
 func newLedger(env *environment, events *eventLog, ros *roster, steady *steadyState, messages *messageLog, tables *valueTables, expected *expectations) *ledger {
@@ -39,11 +38,10 @@ func newLedger(env *environment, events *eventLog, ros *roster, steady *steadySt
 
 // receipts are what the ledger has booked for one run of a peer.
 type receipts struct {
-	logged      uint64                  // how many messages the run has published or delivered, which is how many its log has taken
-	seqs        map[string]lastDelivery // the message that the run delivered last, by origin
-	forgotten   backlog                 // the forgotten messages that the run lacks
-	unexpected  int                     // how many of the run's deliveries should not have been made
-	valueCopies valueCopies             // the copies of values that the run has published and received
+	logged     uint64                  // how many messages the run has published or delivered, which is how many its log has taken
+	seqs       map[string]lastDelivery // the message that the run delivered last, by origin
+	forgotten  backlog                 // the forgotten messages that the run lacks
+	unexpected int                     // how many of the run's deliveries should not have been made
 }
 
 // lastDelivery is the newest message of one origin that a peer has delivered.
@@ -273,7 +271,5 @@ func (led *ledger) aboutMessage(e *fleet.Event) {
 		led.saved(e)
 	case e.Kind == fleet.Recovered:
 		led.recovered(e)
-	default:
-		led.copied(e)
 	}
 }

@@ -9,8 +9,8 @@ import (
 // Balance holds the lab's message counts for the current run of one peer. The peer's own counters must agree with them.
 type Balance struct {
 	Peer       int
-	Published  int // messages published, including copies of values, as in the peer's counter
-	Delivered  int // messages delivered, including copies of values, as in the peer's counter
+	Published  int // messages published, as in the peer's counter
+	Delivered  int // messages delivered, as in the peer's counter
 	Unexpected int // other deliveries: late messages from before the run, and incorrect deliveries
 	Lacking    int // messages that the figures count as lost, expired or pending at this peer
 	Skipped    int // gaps between delivered messages of one publisher, which the peer must have detected
@@ -55,9 +55,6 @@ func (led *ledger) balances() []Balance {
 				b.Excused++
 			}
 		})
-	}
-	for i, p := range led.roster.all() {
-		led.addCopies(&all[i], p, spans)
 	}
 	for s, span := range spans {
 		all[s.to-1].Skipped += int(span.last - span.first + 1 - span.count)

@@ -37,7 +37,7 @@ func (m *Model) Event(e fleet.Event) {
 			m.ledger.takeDelivery(&e)
 		}
 		return
-	case fleet.Copied, fleet.GotCopy, fleet.Saved, fleet.Recovered:
+	case fleet.Saved, fleet.Recovered:
 		m.ledger.aboutMessage(&e)
 		return
 	}

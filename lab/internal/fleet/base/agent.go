@@ -153,14 +153,7 @@ func (p *Agent) Post(ctx context.Context, r hook.Request) error {
 }
 
 func Event(peer, run int, e *hook.Event) fleet.Event {
-	kind := fleet.Kind(e.Kind)
-	switch {
-	case e.Copy && kind == fleet.Said:
-		kind = fleet.Copied
-	case e.Copy:
-		kind = fleet.GotCopy
-	}
-	return fleet.Event{At: e.At, Kind: kind, Peer: peer, Run: run, Far: e.Far, Reason: e.Reason, Took: e.Took, Message: e.Message}
+	return fleet.Event{At: e.At, Kind: fleet.Kind(e.Kind), Peer: peer, Run: run, Far: e.Far, Reason: e.Reason, Took: e.Took, Message: e.Message}
 }
 
 // Each does something with all of a list, so many at a time, and returns all errors. Those with the same cause are one.

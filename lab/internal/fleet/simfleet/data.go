@@ -47,7 +47,6 @@ func (f *Fleet) ended(p *place, how fleet.FaultKind) {
 		synced <- errEnded
 	}
 	p.syncing = nil
-	p.queued = nil
 	p.history = nil
 	f.note(p, fleet.Event{Kind: fleet.Ended, Reason: string(how)})
 }

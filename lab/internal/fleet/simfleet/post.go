@@ -89,31 +89,10 @@ func (f *Fleet) publish(p *place, post *fleet.Post) (seq uint64, err error) {
 	if post.Transient {
 		return p.host.PostTransient(head, post.Keep, post.Text)
 	}
-	p.publishing = true
-	defer func() {
-		if p.publishing && err == nil {
-			p.queued = append(p.queued, seq)
-		}
-		p.publishing = false
-	}()
 	if post.Topic == "" {
 		return p.host.Publish(post.Text)
 	}
 	return p.host.Post(head, post.Keep, post.Text)
-}
-
-// published is called when a peer has published a message. If the fleet did not request that message, the peer has
-// republished a kept value on its own.
-func (f *Fleet) published(p *place, seq uint64) {
-	if len(p.queued) > 0 && p.queued[0] == seq {
-		p.queued = p.queued[1:]
-		return
-	}
-	if p.publishing {
-		p.publishing = false
-		return
-	}
-	f.note(p, fleet.Event{Kind: fleet.Copied, Message: &fleet.Message{ID: wire.MessageID(p.origin(), seq), Seq: seq}})
 }
 
 func (p *place) origin() wire.Origin { return wire.NewOrigin(p.host.ID(), uint64(p.run)) }

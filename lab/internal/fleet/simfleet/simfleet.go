@@ -58,10 +58,8 @@ type place struct {
 	sub     subscription    // of a reader
 	member  membership      // of a worker
 
-	publishing bool              // for the fleet, at this moment
-	queued     []uint64          // the numbers of the fleet's messages that wait in its outbox
-	history    *sim.Subscription // tells what it has from before its start; nil without a disk
-	syncing    []chan<- error    // of the callers that wait for its disk, in order
+	history *sim.Subscription // tells what it has from before its start; nil without a disk
+	syncing []chan<- error    // of the callers that wait for its disk, in order
 }
 
 // New returns a fleet without peers, whose time passes in Sleep. Spans are told to spans, which may be nil.

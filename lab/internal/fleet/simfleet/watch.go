@@ -26,10 +26,6 @@ func (x *watcher) Observe(_ *sim.World, h *sim.Host, o *sim.Observation) {
 	switch {
 	case o.Fault == "start":
 		f.note(p, fleet.Event{Kind: fleet.Started, Far: string(h.ID())})
-	case o.Published > 0:
-		f.published(p, o.Published)
-	case o.Delivery != nil && o.Delivery.Copy:
-		f.note(p, fleet.Event{Kind: fleet.GotCopy, Message: message(*o.Delivery)})
 	case o.Delivery != nil:
 		f.note(p, fleet.Event{Kind: fleet.Delivered, Message: message(*o.Delivery)})
 	case o.Transient != nil:

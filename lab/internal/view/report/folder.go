@@ -156,7 +156,7 @@ func (f *Folder) log(e *fleet.Event, at time.Duration) {
 	text := e.Reason
 	switch e.Kind {
 	case fleet.Log:
-	case fleet.Delivered, fleet.GotCopy, fleet.Saved, fleet.Recovered:
+	case fleet.Delivered, fleet.Saved, fleet.Recovered:
 		return
 	case fleet.Started, fleet.Ended, fleet.Paused, fleet.Resumed, fleet.Missed:
 		text = fmt.Sprintf("-- %s %s", e.Kind, e.Reason)
