@@ -221,9 +221,9 @@ func TestDoctorNamesIdleInterfaces(t *testing.T) {
 	const addBridges = `for i in $(seq %d %d); do
 		ip link add name br-$i type bridge; ip addr add 172.18.$i.1/24 dev br-$i; ip link set dev br-$i up
 	done`
-	busy.sh(fmt.Sprintf(addBridges, 1, 20))
+	busy.sh(addBridges, 1, 20)
 	lan.plug(busy, "eth0", "10.9.0.3/24")
-	busy.sh(fmt.Sprintf(addBridges, 21, 100))
+	busy.sh(addBridges, 21, 100)
 	busy.doctor().problems().says("many-interfaces", "101 interfaces").says("many-interfaces", "--interface eth0").says("peers", "far")
 	busy.sh("ip link set br-1 down")
 	busy.doctor("--interface", "br-1").problems("no-interface")
