@@ -3,6 +3,7 @@
 package settings
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -159,11 +160,14 @@ func Read(path string) (variables map[string]string, mistakes []string, err erro
 	if err != nil {
 		return nil, nil, fmt.Errorf("%s: %w", path, err)
 	}
-	dialect := envfile.Shell
 	if isServiceSettings(path) {
-		dialect = envfile.Systemd
+		variables, mistakes = envfile.Parse(string(raw), envfile.Systemd) // systemd decodes nothing
+		if !bytes.Equal(text, raw) {
+			mistakes = slices.Insert(mistakes, 0, markInServiceFile)
+		}
+	} else {
+		variables, mistakes = envfile.Parse(string(text), envfile.Shell)
 	}
-	variables, mistakes = envfile.Parse(string(text), dialect)
 	if len(mistakes) > maxMistakes {
 		mistakes = append(mistakes[:maxMistakes], fmt.Sprintf("%d more lines are wrong", len(mistakes)-maxMistakes))
 	}
@@ -172,6 +176,9 @@ func Read(path string) (variables map[string]string, mistakes []string, err erro
 	}
 	return variables, mistakes, nil
 }
+
+const markInServiceFile = "begins with a byte order mark, so systemd ignores its first line, or all lines if it is UTF-16; " +
+	"save it as UTF-8 without a mark"
 
 // maxMistakes is how many wrong lines of a file are named. The others are counted.
 const maxMistakes = 5
