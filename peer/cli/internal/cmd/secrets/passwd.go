@@ -89,6 +89,9 @@ func readPassword(s *iostreams.Streams) (string, error) {
 	if err != nil && !errors.Is(err, io.EOF) {
 		return "", fmt.Errorf("read the password: %w", err)
 	}
+	if strings.ContainsRune(line, 0) {
+		return "", exit.UsageError{Err: errors.New("the password has a NUL character, as UTF-16 has; give it in UTF-8")}
+	}
 	return strings.TrimRight(line, "\r\n"), nil
 }
 

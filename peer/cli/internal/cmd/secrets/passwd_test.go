@@ -27,6 +27,7 @@ func TestPasswdSetsAndRemovesAUser(t *testing.T) {
 		{"second\r\n", []string{"anna"}, exit.OK},
 		{"\n", []string{"anna"}, exit.BadUsage},
 		{"x\n", []string{"a:b"}, exit.BadUsage},
+		{"x\x00\n\x00", []string{"anna"}, exit.BadUsage},
 		{"", []string{"bob", "--delete"}, exit.OK},
 		{"", []string{"bob", "--delete"}, exit.Failed},
 	} {
