@@ -7,6 +7,7 @@ import (
 )
 
 // These are the names by which a test refers to the types of [Mesh.Fleet], [Mesh.Do], [Mesh.Events] and [Mesh.Peers].
+// `go doc hearsay/lab/internal/fleet.Fault` and the like show their members.
 type (
 	// Fleet runs the peers and injects the faults. Its methods return errors, where those of [Mesh] fail the test.
 	Fleet = fleet.Fleet
@@ -42,7 +43,7 @@ const (
 	Heal      = fleet.Heal
 )
 
-// The kinds of [Event] that concern a peer's process, links and messages.
+// The kinds of [Event].
 const (
 	Started   = fleet.Started
 	Ended     = fleet.Ended
@@ -57,6 +58,12 @@ const (
 	Rooted    = fleet.Rooted
 	Healed    = fleet.Healed
 	Faulted   = fleet.Faulted
+	Saved     = fleet.Saved
+	Recovered = fleet.Recovered
+	Log       = fleet.Log
+	Missed    = fleet.Missed
+	Leak      = fleet.Leak
+	Strange   = fleet.Strange
 )
 
 // FirstVisitor is the number of the first peer that the lab did not start.
@@ -66,6 +73,7 @@ const FirstVisitor = fleet.FirstVisitor
 var ErrCannot = fleet.ErrCannot
 
 // These are the names by which a test refers to the types of [Mesh.Watch].
+// `go doc hearsay/lab/internal/watch.Model` and the like show their members.
 type (
 	// Watch follows the peers, and keeps a [Model] of them.
 	Watch = watch.Watch
@@ -87,6 +95,8 @@ type (
 	LinkView = watch.Link
 	// MessageView is a message in a [State].
 	MessageView = watch.MessageView
+	// EventView is an event in a [State].
+	EventView = watch.Event
 	// FaultView is a fault in a [State].
 	FaultView = watch.Fault
 )

@@ -55,8 +55,8 @@ func Main() {
 
 // Mesh is some peers, and what is known of them. Fleet and Watch can do, and tell, more than its methods.
 type Mesh struct {
-	Fleet fleet.Fleet
-	Watch *watch.Watch
+	Fleet Fleet
+	Watch *Watch
 
 	t   TB
 	log *eventLog
@@ -174,7 +174,7 @@ func (l *eventLog) add(e fleet.Event) {
 }
 
 // Events are the newest things that happened, the oldest first.
-func (m *Mesh) Events() []fleet.Event {
+func (m *Mesh) Events() []Event {
 	m.log.mu.Lock()
 	defer m.log.mu.Unlock()
 	return slices.Clone(m.log.list)

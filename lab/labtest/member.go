@@ -26,7 +26,7 @@ func (m *Mesh) Member(name string) (peer int, cfg node.Config) {
 	return peer, cfg
 }
 
-// API returns the address of a peer's HTTP API, such as 127.0.0.1:41234, for api.NewClient or `peer send --via`. Network
+// API returns the address of a peer's HTTP API, such as 127.0.0.1:41234, for api.NewClient or `hearsay send --via`. Network
 // faults do not affect the test's connections to this address. The address changes when the peer restarts.
 func (m *Mesh) API(peer int) string {
 	m.t.Helper()
@@ -45,4 +45,4 @@ func (m *Mesh) API(peer int) string {
 // Visitors returns the nodes that joined the mesh on their own, with Config.Join. Partition and Isolate accept their numbers.
 // A visitor that a partition does not list is put with the visitors that it does list, or else into the partition's first
 // group.
-func (m *Mesh) Visitors() []fleet.Peer { return fleet.Visitors(m.Fleet) }
+func (m *Mesh) Visitors() []Peer { return fleet.Visitors(m.Fleet) }

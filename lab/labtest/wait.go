@@ -10,7 +10,7 @@ import (
 )
 
 // Peers are all peers, those that have ended too.
-func (m *Mesh) Peers() []fleet.Peer { return m.Fleet.Peers() }
+func (m *Mesh) Peers() []Peer { return m.Fleet.Peers() }
 
 // WaitMeshed waits until the living peers are one mesh, or one on each side of a cut. It returns how long that took.
 func (m *Mesh) WaitMeshed(within time.Duration) time.Duration {
@@ -89,7 +89,7 @@ func (m *Mesh) must(what string, err error) {
 }
 
 // Do makes a fault, and returns when it has taken effect. The methods below are for the usual ones.
-func (m *Mesh) Do(f fleet.Fault) {
+func (m *Mesh) Do(f Fault) {
 	m.t.Helper()
 	m.must(f.String(), m.Fleet.Do(m.t.Context(), f))
 }

@@ -178,10 +178,10 @@ func NameAt(host string, listener netip.AddrPort) string {
 }
 
 // ID is the node's peer ID, drawn at its start.
-func (n *Node) ID() wire.ID { return n.shell.ID }
+func (n *Node) ID() ID { return n.shell.ID }
 
 // NewID draws a peer ID for Config.ID.
-func NewID() wire.ID { return wire.NewID(shell.NewRand(0)) }
+func NewID() ID { return wire.NewID(shell.NewRand(0)) }
 
 // Addr is the address of the node's listener.
 func (n *Node) Addr() netip.AddrPort { return n.links.Addr() }

@@ -4,10 +4,6 @@ import (
 	"context"
 	"time"
 
-	"hearsay/internal/core/member/overlay"
-	"hearsay/internal/core/mesh"
-	"hearsay/internal/core/plumtree"
-	"hearsay/internal/core/wire"
 	"hearsay/peer/node/internal/shell"
 )
 
@@ -15,10 +11,10 @@ import (
 // telemetry speaks OpenTelemetry; a program that embeds a node without it does not carry its exporters.
 type Telemetry interface {
 	// Sample decides whether a trace that begins here, or goes on here from a valid parent, is recorded.
-	Sample(parent wire.Context, trace wire.TraceID) bool
-	Overlay(...overlay.Event)
-	Broadcast(...plumtree.Event)
-	Announced(...mesh.Announced)
+	Sample(parent TraceContext, trace TraceID) bool
+	Overlay(...OverlayEvent)
+	Broadcast(...BroadcastEvent)
+	Announced(...Announcement)
 }
 
 // TraceLimiter is a Telemetry that limits how many messages are traced. The publisher decides, so that under load there
@@ -29,4 +25,4 @@ type TraceLimiter interface {
 }
 
 // InTrace returns a context whose span is c: what is published or logged with it belongs to that trace.
-func InTrace(ctx context.Context, c wire.Context) context.Context { return shell.InTrace(ctx, c) }
+func InTrace(ctx context.Context, c TraceContext) context.Context { return shell.InTrace(ctx, c) }
