@@ -27,7 +27,7 @@ func Outdated(machines []Machine) Finding {
 	}
 	return problem(OtherVersion, "%s %s a release older than %s, so peers of this release refuse %s, and no messages pass",
 		list(each), runs, wire.OldestRelease, them).withRemedy(
-		"upgrade %s; a site with such peers is upgraded through 0.11.0, or with all peers stopped", them)
+		"upgrade %s through 0.11.0; a direct upgrade keeps only what is in data folders (see upgrades.md in the manual)", them)
 }
 
 func (v *view) outdated() []Finding {
