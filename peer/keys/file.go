@@ -1,7 +1,6 @@
 package keys
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -14,7 +13,6 @@ import (
 
 	"hearsay/internal/paste"
 	"hearsay/internal/redact"
-	"hearsay/internal/textfile"
 )
 
 const (
@@ -115,28 +113,16 @@ func beneath(dir, path string) bool {
 	return err == nil && dir != "" && strings.HasPrefix(abs, filepath.Clean(dir)+"/")
 }
 
-// padding is what remains if Windows has appended to a key file, or if two files were joined: the
-// zero beside each letter of UTF-16, and a second byte order mark.
-var padding = strings.NewReplacer("\x00", "", "\ufeff", "", "\xff\xfe", "", "\xfe\xff", "")
-
-// textOf decodes a key file. A rotation appends a key with `>>`, which writes the shell's encoding
-// and not the file's. So the file's byte order mark applies only up to the first key in ASCII.
-func textOf(data []byte) (string, error) {
-	marked, _, _ := bytes.Cut(data, []byte(prefix))
-	text, err := textfile.Decode(marked)
-	return padding.Replace(string(text) + string(data[len(marked):])), err
-}
+// padding is what Windows adds to ASCII: a byte order mark, and in UTF-16 a zero beside each letter. Package textfile cannot
+// decode a key file, because a rotation appends with `>>`, which writes the shell's encoding and not the file's.
+var padding = strings.NewReplacer("\ufeff", "", "\xff\xfe", "", "\xfe\xff", "", "\x00", "")
 
 // ParseFile reads the contents of a key file: one key on each line. Empty lines, comments from # on, and a key that
 // was there before are skipped.
 func ParseFile(data []byte) ([]Key, error) {
-	content, err := textOf(data)
-	if err != nil {
-		return nil, err
-	}
 	var keys []Key
 	number := 0
-	for line := range strings.Lines(content) {
+	for line := range strings.Lines(padding.Replace(string(data))) {
 		number++
 		line = strings.TrimSpace(line)
 		if line == "" || line[0] == '#' {
