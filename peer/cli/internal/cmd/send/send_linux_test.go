@@ -88,6 +88,23 @@ func TestManyLinesKeepTheirOrderAndNumbers(t *testing.T) {
 	reader.WantOutput(want.String())
 }
 
+func TestAPeerThatCannotAcknowledgeGetsOnlyTheFirstLine(t *testing.T) {
+	t.Parallel()
+	bodies := make(chan string, 8)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if body, _ := io.ReadAll(r.Body); len(body) > 0 {
+			bodies <- string(body)
+		}
+		http.Error(w, "no neighbor has confirmed the message", http.StatusGatewayTimeout)
+	}))
+	code := clitest.Call([]string{"send", "--lines", "--via", server.URL}, strings.NewReader("a\nb\nc\n"), io.Discard, io.Discard)
+	server.Close()
+	close(bodies)
+	if first := <-bodies; code != exit.Failed || first != "a" || len(bodies) > 0 {
+		t.Errorf("exit %d, and the peer got %q and %d further requests", code, first, len(bodies))
+	}
+}
+
 func TestLinesGoThroughASlowPeer(t *testing.T) {
 	t.Parallel()
 	var mu sync.Mutex
@@ -105,6 +122,7 @@ func TestLinesGoThroughASlowPeer(t *testing.T) {
 		_ = json.NewEncoder(w).Encode(api.Batch{Count: 1})
 	}
 	mux := http.NewServeMux()
+	mux.HandleFunc("/messages", takeOne)
 	mux.HandleFunc("/publish/lines", takeOne)
 	server := httptest.NewServer(mux)
 	defer server.Close()

@@ -228,10 +228,11 @@ func (l *lineSender) flush() error {
 }
 
 // sendSome sends all lines as one batch if the sender supports batches. Otherwise it sends only the
-// first line.
+// first line. The command's first line always goes alone, so that a script that retries while the
+// peer cannot acknowledge repeats one message, and not a whole batch.
 func (l *lineSender) sendSome(lines []byte) (api.Batch, error) {
 	post := l.post
-	if l.send.batch != nil {
+	if l.send.batch != nil && l.sent() > 0 {
 		post.Text = lines
 		return l.send.batch(post)
 	}
