@@ -7,8 +7,8 @@
 //   - An upload continues if it fits into half of the limit, together with the full sizes of the
 //     uploads that are ahead of it. So a burst is read a few packets at a time, oldest first. An
 //     upload that is much slower is not ahead, so a fast client does not wait for a slow one.
-//   - No upload continues while complete packets fill a quarter of the limit. They wait for the
-//     node, which takes one at a time, so further ones may as well stay in their sockets.
+//   - No upload continues while older, complete packets fill a quarter of the limit. They wait for
+//     the node, which takes one at a time, so further ones may as well stay in their sockets.
 //   - Slow uploads are overtaken, so they can fill the whole limit. If no upload is about to free
 //     memory then, the worst one is evicted.
 package uploads
@@ -103,7 +103,7 @@ func (q *Queue) Ask(now time.Time, u *Upload, piece int, urgent bool) (granted i
 	if urgent {
 		perByte = 0
 	}
-	waitsForNode := !urgent && q.completeBytes() >= q.Limit/4
+	waitsForNode := !urgent && q.completeBytesBefore(u) >= q.Limit/4
 	u.queued = waitsForNode || !q.hasTurn(now, u, perByte)
 	switch {
 	case u.queued:
@@ -120,11 +120,12 @@ func (q *Queue) Ask(now time.Time, u *Upload, piece int, urgent bool) (granted i
 	return granted, evict
 }
 
-// completeBytes returns the size of the packets that have arrived, and are not handled yet.
-func (q *Queue) completeBytes() (sum int) {
-	for _, u := range q.list {
-		if u.missing == 0 {
-			sum += u.size
+// completeBytesBefore returns the size of the packets that began before u, have arrived, and are
+// not handled yet. Younger ones do not count, or they could keep u waiting in turn.
+func (q *Queue) completeBytesBefore(u *Upload) (sum int) {
+	for _, older := range q.list[:slices.Index(q.list, u)] {
+		if older.missing == 0 {
+			sum += older.size
 		}
 	}
 	return sum

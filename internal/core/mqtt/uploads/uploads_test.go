@@ -197,3 +197,17 @@ func TestUploadsStayInTheirSocketsWhileTheNodeIsBehind(t *testing.T) {
 		t.Errorf("after one packet is handled, the next gets %d bytes", granted)
 	}
 }
+
+func TestYoungerPacketsThatWaitForTheNodeHoldNoOlderUploadBack(t *testing.T) {
+	q := Queue{Limit: limit}
+	now := time.Unix(1e9, 0)
+	doorbell := q.Begin(2*piece, 0)
+	for range 2 {
+		camera := q.Begin(size, 0)
+		granted, _ := q.Ask(now, camera, piece, false)
+		camera.EndRead(now, granted)
+	}
+	if granted, _ := q.Ask(now, doorbell, piece, false); granted == 0 || q.Held() <= 2*size {
+		t.Errorf("the oldest upload gets %d bytes, and all hold %d", granted, q.Held())
+	}
+}
