@@ -25,7 +25,7 @@ func Outdated(machines []Machine) Finding {
 	if len(each) > 1 {
 		runs, them = "run", "them"
 	}
-	return problem(OtherVersion, "%s %s a release older than %s, so peers of this release refuse %s, and no messages pass",
+	return problem(OtherVersion, "%s %s a release older than %s, so peers of this release refuse to link with %s",
 		list(each), runs, wire.OldestRelease, them).withRemedy(
 		"upgrade %s through 0.11.0; a direct upgrade keeps only what is in data folders (see upgrades.md in the manual)", them)
 }
