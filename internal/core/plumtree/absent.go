@@ -98,7 +98,7 @@ func (b *backfill) absentHolders(o *origin) []string {
 	}
 	names := b.site.AbsentFolders(b.when(b.now))
 	intact := !b.damaged && !o.Top().Damage
-	if intact && !o.Local && b.log.Evidence().OnlyFolders() && !b.site.Knows(o.Name, o.Published-o.Origin.LastHeld()) {
+	if intact && !o.Local && b.log.Evidence().OnlyFolders() && !b.site.Knows(o.Name, o.Published-o.LastHeld()) {
 		names = append(names, o.Name)
 	}
 	return names
@@ -162,7 +162,7 @@ func (b *backfill) wasLeftAlone(o *origin) bool { return o.backfill.wasSuspended
 //     Readers would then lose those too.
 //   - A neighbor with a shorter retention or a smaller log has reported them as gone.
 func (b *backfill) mayOutlast(o *origin, h *journal.Hole) bool {
-	if o.Origin.IsAbandoned(h) && !b.claimed(o, h) {
+	if o.IsAbandoned(h) && !b.claimed(o, h) {
 		return false
 	}
 	if planted.On(planted.AwaitBriefly) && b.now-o.waitsSince(h) > 15*time.Minute {

@@ -128,7 +128,7 @@ func (b *backfill) reviewHoles() (copied bool) {
 // because a restart has moved their dates forward by the downtime. Readers wait for such holes, but
 // a neighbor that wants to stop need not.
 func (b *backfill) awaitsOnlyExpired(o *origin) bool {
-	held := o.Origin.LastHeld()
+	held := o.LastHeld()
 	if held == 0 {
 		return false
 	}

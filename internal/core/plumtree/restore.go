@@ -111,7 +111,7 @@ func (b *backfill) unclaimedTooLong(o *origin, h *journal.Hole) bool {
 	linked := slices.ContainsFunc(b.links, func(l *link) bool { return l.ready && !l.sender })
 	bytes, limit := b.log.Size()
 	evicted := h.Low == 0 && bytes > limit/2
-	abandoned := o.Origin.IsAbandoned(h)
+	abandoned := o.IsAbandoned(h)
 	lone := !linked && !b.log.WasLinked() && b.linkedAt == unknown
 	patience := unclaimedPatience
 	switch {

@@ -26,7 +26,7 @@ func TestAnAuditNamesTheSegmentThatLostSyncedBytes(t *testing.T) {
 		disk := newFakeDisk()
 		r := startSaver(t, disk, savedDay)
 		r.commit(1, 1)
-		r.Saver.BeginNext()
+		r.BeginNext()
 		r.commit(2, 2)
 		r.add(3, 3)
 		r.stepAt(r.now, false)
@@ -36,7 +36,7 @@ func TestAnAuditNamesTheSegmentThatLostSyncedBytes(t *testing.T) {
 		if c.deleted {
 			delete(disk.files, names[c.segment])
 		}
-		err := r.Saver.Audit(c.from)
+		err := r.Audit(c.from)
 		if (err == nil) != (c.want == intact) || err != nil && !strings.Contains(err.Error(), names[c.want]) {
 			t.Errorf("%s: the audit returns %v", name, err)
 		}
@@ -46,7 +46,7 @@ func TestAnAuditNamesTheSegmentThatLostSyncedBytes(t *testing.T) {
 func TestAnAuditFailsIfTheFolderCannotBeListed(t *testing.T) {
 	r := startSaver(t, newFakeDisk(), savedDay)
 	r.disk = unlistedDisk{r.disk}
-	if err := r.Saver.Audit(0); err != errDisk {
+	if err := r.Audit(0); err != errDisk {
 		t.Errorf("the audit returns %v", err)
 	}
 }

@@ -9,10 +9,10 @@ func TestANewLimitMovesTheHorizonsAndAGrowingSegmentKeepsThem(t *testing.T) {
 	l := newSmallLog(t)
 	l.files = diskOfHeavyMessages("a1@1 a2@2 a3@3 a4@4 | a5@5 a6@6 a7@7 a8@8")
 	l.startAt(100)
-	l.Saver.SetLimit(8 * 4096)
+	l.SetLimit(8 * 4096)
 	for _, added := range []string{"", "b1@100"} {
 		l.save(parseMessages(added)...)
-		c := l.Saver.Catalog()
+		c := l.Catalog()
 		if c.Limit != 8*4096 || c.Horizon != nanosAt(1) || c.Brink != nanosAt(2) || c.Halfway != nanosAt(5) {
 			t.Errorf("after adding %q, the catalog is %+v", added, c)
 		}
@@ -27,7 +27,7 @@ func TestClosingASegmentPublishesItsUnfinishedBlock(t *testing.T) {
 	if extents := l.Saver.Catalog().Extents; len(extents) != 0 {
 		t.Errorf("an unfinished block is published as %+v", extents[0])
 	}
-	l.Saver.BeginNext()
+	l.BeginNext()
 	l.step()
 	if !l.stocks()[smallOrigin(0)].Has(1) {
 		t.Error("the catalog lacks the message of the closed segment")
@@ -43,7 +43,7 @@ func TestARecheckIsDueImmediatelyAndCountsOnlyNewDamage(t *testing.T) {
 	l.startAt(100)
 	l.step()
 	file.data[len(file.data)-size-1] ^= 1
-	l.Saver.Recheck(l.firstExtent())
+	l.Recheck(l.firstExtent())
 	if got := l.Deadline(); !got.Equal(l.now) {
 		t.Errorf("the deadline is %v, want %v", got, l.now)
 	}
@@ -67,7 +67,7 @@ func TestARecheckFindsTheLossOfTheLastRecordButIgnoresAKnownTornEnd(t *testing.T
 			want = size
 			file.data = file.data[:len(file.data)+10-2*size]
 		}
-		l.Saver.Recheck(l.firstExtent())
+		l.Recheck(l.firstExtent())
 		l.step()
 		if got := l.Status().DamagedBytes; got != int64(want) {
 			t.Errorf("it counts %d damaged bytes, want %d", got, want)
@@ -79,7 +79,7 @@ func TestARecheckOfTheOpenSegmentMovesUnsyncedRecordsToTheNextOne(t *testing.T) 
 	l := newSmallLog(t)
 	l.save(parseMessages("a1@0")...)
 	l.Add(AppendRecord(nil, parseMessages("a2@0")[0]))
-	l.Saver.Recheck(l.firstExtent())
+	l.Recheck(l.firstExtent())
 	if err := l.Step(l.now, false); err != nil {
 		t.Fatal(err)
 	}
@@ -97,7 +97,7 @@ func TestARecheckOfTheOpenSegmentMovesUnsyncedRecordsToTheNextOne(t *testing.T) 
 func TestASegmentThatStayedUnreadableFailsVerification(t *testing.T) {
 	l := logOfBlocks(t, "a1@1")
 	l.disk = unreadableDisk{l.files, errDisk}
-	l.Saver.Recheck(l.firstExtent())
+	l.Recheck(l.firstExtent())
 	for range readTries {
 		l.step()
 		l.now = l.now.Add(RetryInterval)
@@ -116,7 +116,7 @@ func TestAReleaseLastsThroughRestartsAndTheNextValueBecomesDue(t *testing.T) {
 	}
 	wantHeld := func(why string, want uint64) {
 		t.Helper()
-		if got := l.Saver.Pinned(); got != want {
+		if got := l.Pinned(); got != want {
 			t.Errorf("%s: segment %d is held, want %d", why, got, want)
 		}
 	}
@@ -127,7 +127,7 @@ func TestAReleaseLastsThroughRestartsAndTheNextValueBecomesDue(t *testing.T) {
 	wantHeld("a third segment exists", 1)
 	l.save(value(4))
 	wantHeld("the release is outstanding", 1)
-	l.Saver.Release(1)
+	l.Release(1)
 	wantHeld("the release has arrived", 0)
 	l.step()
 	l.save(value(5))

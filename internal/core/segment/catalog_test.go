@@ -126,29 +126,29 @@ func TestTheCatalogSaysHowFarItsLimitReachesBack(t *testing.T) {
 	l.fill(100, nil)
 	each := int64(len(l.saved[smallOrigin(0)][0].Body) + Overhead)
 	ago := func(at int64) int64 { return int64(l.now.Sub(time.Unix(0, at)).Seconds()) } // as many messages
-	if c := l.Saver.Catalog(); c.Horizon != math.MinInt64 || c.Weight < 100*each || c.Weight > 110*each {
+	if c := l.Catalog(); c.Horizon != math.MinInt64 || c.Weight < 100*each || c.Weight > 110*each {
 		t.Errorf("with room to spare it has %+v", c)
 	}
-	l.Saver.SetLimit(60 * each)
+	l.SetLimit(60 * each)
 	l.step()
-	c := l.Saver.Catalog()
+	c := l.Catalog()
 	const segment = 12 // messages. The open one has no ages yet
 	for what, got := range map[string][2]int64{"horizon": {ago(c.Horizon), 60}, "brink": {ago(c.Brink), 52}, "halfway": {ago(c.Halfway), 30}} {
 		if got[0] < got[1] || got[0] > got[1]+segment {
 			t.Errorf("%s: %d messages back, want %d", what, got[0], got[1])
 		}
 	}
-	l.Saver.SetLimit(60 * each)
-	if l.step(); l.Saver.Catalog() != c || c.Limit != 60*each {
+	l.SetLimit(60 * each)
+	if l.step(); l.Catalog() != c || c.Limit != 60*each {
 		t.Error("the catalog changes for nothing")
 	}
 	l.Add(AppendRecord(nil, &Record{Note: true, Published: l.now}))
-	if l.step(); l.Saver.Catalog() != c {
+	if l.step(); l.Catalog() != c {
 		t.Error("a note changes the catalog")
 	}
 	l.Add(AppendRecord(nil, l.next(smallOrigin(1), 0, "a")))
 	l.step()
-	if next := l.Saver.Catalog(); next == c || next.Horizon < c.Horizon || next.Halfway < c.Halfway {
+	if next := l.Catalog(); next == c || next.Horizon < c.Horizon || next.Halfway < c.Halfway {
 		t.Errorf("after %+v comes %+v", c, next)
 	}
 	if files := len(l.indexes.files); files > len(c.Extents)+1 || len(c.Extents) > 10 {
@@ -164,7 +164,7 @@ func TestAStartLeavesOutExactlyWhatHasExpired(t *testing.T) {
 		l.indexes.files["notes.txt"] = new(fakeFile)
 		l.now = savedDay.Add(savedWeek + time.Duration(expired+1)*time.Second)
 		l.start()
-		c := l.Saver.Catalog()
+		c := l.Catalog()
 		kept := l.stocks()[smallOrigin(0)].Update(nil, nil, l.catalog.since)
 		if c.Expired != int(expired) || c.Gone[smallOrigin(0)].Last != expired || kept.Count(1, 60) != 60-expired {
 			t.Errorf("%d have expired, and it says %d and %v, and keeps %v", expired, c.Expired, c.Gone, kept.Runs)
@@ -245,8 +245,8 @@ func TestASuspectSegmentIsReadAgainUntilItsStateIsCertain(t *testing.T) {
 			x := l.Saver.Catalog().Extents[map[string]int{"open": 1}[which]]
 			c.fault(l, x.Name)
 			began := l.now
-			l.Saver.Recheck(x)
-			l.Saver.Recheck(x)
+			l.Recheck(x)
+			l.Recheck(x)
 			for l.step(); l.Status().Rechecks == 0; l.step() {
 				if !l.Deadline().After(l.now) || l.now.Sub(began) > time.Minute {
 					t.Fatalf("%s, %s: at %v the deadline is %v", name, which, l.now, l.Deadline())
@@ -258,7 +258,7 @@ func TestASuspectSegmentIsReadAgainUntilItsStateIsCertain(t *testing.T) {
 			}
 			took := l.now.Sub(began)
 			l.disk = l.files
-			l.Saver.Recheck(x) // it has left the catalog, so this does nothing
+			l.Recheck(x) // it has left the catalog, so this does nothing
 			l.fill(1, nil)
 			s, has := l.Status(), l.stocks()[smallOrigin(0)]
 			if took != c.takes || s.Rechecks != 1 || s.MissingSegments != c.missing || (s.DamagedBytes > 0) != (c.lost && c.missing == 0) {
@@ -286,24 +286,24 @@ func TestAStartReadsTheNewestSegmentsAndThoseWhoseValuesAreNotReleased(t *testin
 		for _, x := range l.Saver.Catalog().Extents {
 			got += map[bool]string{false: "r", true: "-"}[x.Unread]
 		}
-		if got != pattern || l.Saver.Pinned() != held {
-			t.Errorf("%s: it reads %s, want %s; segment %d is held, want %d", why, got, pattern, l.Saver.Pinned(), held)
+		if got != pattern || l.Pinned() != held {
+			t.Errorf("%s: it reads %s, want %s; segment %d is held, want %d", why, got, pattern, l.Pinned(), held)
 		}
 	}
 	for _, body := range []string{"text", "@a $keep=1 ~", "text", "@b $keep=1 ~", "text", "@c $keep=1 ~"} {
 		l.fill(1, func(r *Record) { r.Body = append([]byte(body), make([]byte, 3000)...) }) // a whole segment
 	}
 	want("at first", "-r-rrr", 4)
-	l.Saver.Release(3)
+	l.Release(3)
 	l.step()
 	want("after too early a release", "-r-rrr", 4)
-	l.Saver.Release(4)
+	l.Release(4)
 	l.step()
 	want("after the release", "----rr", 0)
 	restored := 0
-	l.Saver.RestoreValues(func(*Record) { restored++ })
-	if restored != 2 || l.Saver.Pinned() != 4 {
-		t.Errorf("without the files of values it restores %d, and holds segment %d", restored, l.Saver.Pinned())
+	l.RestoreValues(func(*Record) { restored++ })
+	if restored != 2 || l.Pinned() != 4 {
+		t.Errorf("without the files of values it restores %d, and holds segment %d", restored, l.Pinned())
 	}
 	want("after their loss", "-r-rrr", 4)
 }
@@ -312,7 +312,7 @@ func TestASegmentThatReadersFailOnTwiceKeepsItsIndexInMemory(t *testing.T) {
 	l := newSmallLog(t)
 	l.fill(15, nil)
 	for _, filed := range []bool{true, false} {
-		l.Saver.Recheck(l.Saver.Catalog().Extents[0])
+		l.Recheck(l.Saver.Catalog().Extents[0])
 		if l.step(); (len(l.indexes.files) == 1) != filed || (l.Saver.Catalog().Extents[0].table == nil) != filed {
 			t.Errorf("it has %d indexes", len(l.indexes.files))
 		}
@@ -323,8 +323,8 @@ func TestASuspectSegmentThatHasLeftIsNotReadAgain(t *testing.T) {
 	l := newSmallLog(t)
 	l.fill(100, nil)
 	first := l.Saver.Catalog().Extents[0]
-	l.Saver.Recheck(first)
-	l.Saver.SetLimit(4096)
+	l.Recheck(first)
+	l.SetLimit(4096)
 	l.step()
 	if s := l.Status(); s.Rechecks > 0 || s.MissingSegments > 0 || slices.Contains(l.Saver.Catalog().Extents, first) || len(l.catalog.suspects) > 0 {
 		t.Errorf("the status is %+v", s)

@@ -12,7 +12,7 @@ func (l *smallLog) damageHeader(i int) { l.files.files[l.files.names()[i]].data[
 // runInSegments saves one unacknowledged message in each of count segments. The first of them is the open segment, if any.
 func (l *smallLog) runInSegments(count int) {
 	for range count {
-		l.sell(1, time.Unix(0, l.Saver.Catalog().Return.Unshared))
+		l.sell(1, time.Unix(0, l.Catalog().Return.Unshared))
 		l.close()
 	}
 }

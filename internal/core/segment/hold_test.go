@@ -23,7 +23,7 @@ func (l *smallLog) sell(count int, unshared time.Time) {
 func (l *smallLog) returnAfter(outage time.Duration) {
 	l.now = l.now.Add(outage)
 	l.start()
-	l.Add(AppendRecord(nil, &Record{Note: true, Published: l.now, Unshared: time.Unix(0, l.Saver.Catalog().Return.Unshared)}))
+	l.Add(AppendRecord(nil, &Record{Note: true, Published: l.now, Unshared: time.Unix(0, l.Catalog().Return.Unshared)}))
 	l.step()
 }
 
@@ -71,7 +71,7 @@ func TestOutagesDoNotAgeWhatNoNeighborHasConfirmed(t *testing.T) {
 			off += outage
 			l.returnAfter(outage)
 			l.now = l.now.Add(time.Second)
-			l.Add(AppendRecord(nil, &Record{Note: true, Published: l.now, Unshared: time.Unix(0, l.Saver.Catalog().Return.Unshared)}))
+			l.Add(AppendRecord(nil, &Record{Note: true, Published: l.now, Unshared: time.Unix(0, l.Catalog().Return.Unshared)}))
 			l.step()
 		}
 		if off > savedWeek {
@@ -161,9 +161,9 @@ func TestHeldMessagesDoNotOutgrowTheLimitOfBytes(t *testing.T) {
 	l.cfg.Bytes = 16 << 10
 	for range 10 {
 		l.returnAfter(12 * time.Hour)
-		l.sell(70, time.Unix(0, l.Saver.Catalog().Return.Unshared))
+		l.sell(70, time.Unix(0, l.Catalog().Return.Unshared))
 	}
-	if c := l.Saver.Catalog(); c.Weight > c.Limit*3/2 || !l.stocks()[smallOrigin(0)].Has(700) {
+	if c := l.Catalog(); c.Weight > c.Limit*3/2 || !l.stocks()[smallOrigin(0)].Has(700) {
 		t.Errorf("it has %d bytes of %d, and %+v", c.Weight, c.Limit, l.stocks()[smallOrigin(0)].Runs)
 	}
 }

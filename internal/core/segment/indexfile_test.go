@@ -16,7 +16,7 @@ import (
 
 // describe is all that a saver and its readers know of the segments.
 func (l *smallLog) describe() string {
-	c := l.Saver.Catalog()
+	c := l.Catalog()
 	text := fmt.Sprintln(c.Weight, c.Limit, c.Horizon, c.Halfway)
 	for _, s := range l.segments {
 		x := s.extent

@@ -89,7 +89,7 @@ func (l *pagedLog) start() {
 
 // release does what the files of values do, and starts again.
 func (l *pagedLog) release() {
-	l.Saver.Release(l.Saver.Pinned())
+	l.Release(l.Saver.Pinned())
 	l.step()
 	l.files.read = 0
 	l.start()
@@ -140,7 +140,7 @@ func (l *pagedLog) read(q Query, since int64) []int64 {
 			return p.times
 		}
 		if bad := pager.Page(&q, p).Bad; bad != nil {
-			l.Saver.Recheck(bad)
+			l.Recheck(bad)
 			l.step()
 		}
 	}
@@ -250,7 +250,7 @@ func TestTheStartRestoresIDsAndTheValuesThatAreNotReleased(t *testing.T) {
 	if keys, values := lacks(); keys > 0 || values == 0 {
 		t.Errorf("after the release it lacks %d ids and %d values", keys, values)
 	}
-	l.Saver.RestoreValues(func(r *Record) { l.restored[string(r.Body)] = true })
+	l.RestoreValues(func(r *Record) { l.restored[string(r.Body)] = true })
 	if _, values := lacks(); values > 0 {
 		t.Errorf("without their files it lacks %d values", values)
 	}

@@ -211,7 +211,7 @@ func TestTheFirstSyncOfTheNextSegmentAllowsADeletionWithoutAnotherSync(t *testin
 	r, disk := retiredFirst(t)
 	first := disk.names()[0]
 	before := disk.syncs
-	r.Saver.BeginNext()
+	r.BeginNext()
 	r.commit(3, 3)
 	if slices.Contains(disk.names(), first) || disk.syncs != before+1 {
 		t.Errorf("after %d syncs the folder has %v", disk.syncs-before, disk.names())

@@ -72,7 +72,7 @@ func TestThePendingBufferDoublesWhileSmallAndThenTakesItsFinalSize(t *testing.T)
 
 func TestARareSyncHappensExactlyAtItsInterval(t *testing.T) {
 	r := startSaver(t, newFakeDisk(), savedDay)
-	r.Saver.SyncEvery(10 * time.Second)
+	r.SyncEvery(10 * time.Second)
 	r.commit(1, 1)
 	r.add(2, 2)
 	r.stepAt(atSecond(10).Add(-1), false)
@@ -102,5 +102,5 @@ func TestBeginNextPanicsIfRecordsAreNotSynced(t *testing.T) {
 			t.Error("BeginNext returns")
 		}
 	}()
-	r.Saver.BeginNext()
+	r.BeginNext()
 }

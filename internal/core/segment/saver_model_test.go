@@ -62,7 +62,7 @@ func (m *saverModel) start(t *rapid.T) {
 	if err != nil || m.Found().NewDamage || m.Found().ClockBehind != 0 || m.Found().ClockAhead != 0 {
 		t.Fatalf("the start finds %+v: %v", m.Found(), err)
 	}
-	m.Saver.SyncEvery(m.syncEvery)
+	m.SyncEvery(m.syncEvery)
 	m.records = nil
 	m.step(t, false)
 }
@@ -189,7 +189,7 @@ func TestASaverKeepsItsPromisesWhateverItsDiskDoes(t *testing.T) {
 func TestRareSyncsWriteNothingBeforeTheirTimeUnlessTheSaverIsFull(t *testing.T) {
 	disk := newFakeDisk()
 	r := startSaver(t, disk, savedDay)
-	r.Saver.SyncEvery(time.Hour)
+	r.SyncEvery(time.Hour)
 	r.commit(1, 1)
 	written := r.Status().Written
 	seq := uint64(2)
@@ -209,7 +209,7 @@ func TestRareSyncsWriteNothingBeforeTheirTimeUnlessTheSaverIsFull(t *testing.T) 
 func TestAFailingDiskIsTriedOnlyAtItsInterval(t *testing.T) {
 	disk := newFakeDisk()
 	r := startSaver(t, disk, savedDay)
-	r.Saver.SyncEvery(time.Hour)
+	r.SyncEvery(time.Hour)
 	disk.failSync = errDisk
 	r.add(1, 1)
 	for range 21 {
@@ -305,16 +305,16 @@ func TestRecordsMayBeEncodedSideBySideWithAnyOrigins(t *testing.T) {
 	for _, record := range startSaver(t, disk, savedDay).restored {
 		got = append(got, fmt.Sprint(record.Origin, record.Seq, string(record.Body)))
 	}
-	if !slices.Equal(got, want) || r.Added() != 4 || r.Saver.Catalog() != nil {
+	if !slices.Equal(got, want) || r.Added() != 4 || r.Catalog() != nil {
 		t.Errorf("it restores %v, want %v", got, want)
 	}
-	r.Saver.RestoreValues(nil) // without a catalog the start has read all
+	r.RestoreValues(nil) // without a catalog the start has read all
 }
 
 func TestANoteAndACorrectionOfTheClockAreNotPutOff(t *testing.T) {
 	disk := newFakeDisk()
 	r := startSaver(t, disk, savedDay)
-	r.Saver.SyncEvery(time.Hour)
+	r.SyncEvery(time.Hour)
 	r.FollowClock(r.now, r.now.Add(time.Hour))
 	if r.wait(time.Second); len(disk.files) > 0 {
 		t.Error("a correction of nothing makes a segment")
@@ -372,7 +372,7 @@ func TestAFolderThatCannotBeListedIsRefusedAndIsNotLost(t *testing.T) {
 	r := startSaver(t, newFakeDisk(), savedDay)
 	r.commit(1, 1)
 	r.disk = disk
-	if seriesErr != errDisk || surveyErr != errDisk || readErr != errDisk || r.Saver.Lost(0) {
+	if seriesErr != errDisk || surveyErr != errDisk || readErr != errDisk || r.Lost(0) {
 		t.Errorf("they say %v, %v and %v", seriesErr, surveyErr, readErr)
 	}
 }

@@ -40,7 +40,7 @@ func TestASeriesKeepsItsSegmentsUntilTheyAreSuperseded(t *testing.T) {
 func TestASegmentWithAValueStaysUntilItIsReleased(t *testing.T) {
 	disk := newFakeDisk()
 	r := startSaver(t, disk, savedDay)
-	r.Saver.PinValues()
+	r.PinValues()
 	for i, body := range []string{"@a $keep=1 ~ on", "@a ~ $keep=1", "@b $keep=2 ~ on", "a $keep=1 ~", ""} {
 		record := savedMessage(uint64(i+1), r.now)
 		record.Body = []byte(body)
@@ -49,17 +49,17 @@ func TestASegmentWithAValueStaysUntilItIsReleased(t *testing.T) {
 		r.wait(24 * time.Hour)
 	}
 	all := disk.names()
-	if r.Saver.Pinned() != 0 {
-		t.Errorf("segment %d is held before it expires", r.Saver.Pinned())
+	if r.Pinned() != 0 {
+		t.Errorf("segment %d is held before it expires", r.Pinned())
 	}
 	for _, step := range []struct {
 		release, held uint64
 		left          []string
 	}{{0, 3, []string{all[0], all[2]}}, {1, 3, all[2:3]}, {3, 0, nil}} {
-		r.Saver.Release(step.release)
+		r.Release(step.release)
 		r.wait(savedWeek)
-		if !slices.Equal(disk.names(), step.left) || r.Saver.Pinned() != step.held || r.Status().Segments != len(step.left) {
-			t.Errorf("after the release of %d, %v are left, and %d is held", step.release, disk.names(), r.Saver.Pinned())
+		if !slices.Equal(disk.names(), step.left) || r.Pinned() != step.held || r.Status().Segments != len(step.left) {
+			t.Errorf("after the release of %d, %v are left, and %d is held", step.release, disk.names(), r.Pinned())
 		}
 	}
 }

@@ -146,7 +146,7 @@ func TestAStartReportsTheLastExpiredRangeOfEachOrigin(t *testing.T) {
 	l.now = atSecond(9).Add(savedWeek)
 	l.start()
 	want := Run{First: 5, Last: 6, Before: nanosAt(5), Oldest: nanosAt(5), Newest: nanosAt(6)}
-	if c := l.Saver.Catalog(); c.Gone[smallOrigin(0)] != want {
+	if c := l.Catalog(); c.Gone[smallOrigin(0)] != want {
 		t.Errorf("it reports %+v, want %+v", c.Gone, want)
 	}
 }
@@ -172,7 +172,7 @@ func TestWhatAStartHasSyncedIsReportedIfItIsLostLater(t *testing.T) {
 	file := disk.put(headerAt(0), parseMessages("a1@1 a2@2")...)
 	r := startSaver(t, disk, atSecond(100))
 	file.data = file.data[:len(file.data)-1]
-	if r.Saver.Audit(0) == nil {
+	if r.Audit(0) == nil {
 		t.Error("the audit succeeds")
 	}
 }
