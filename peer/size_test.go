@@ -11,6 +11,7 @@ import (
 )
 
 // The README's program with a peer inside takes under 13.5 MB, since it carries no exporters for telemetry and, without a key, no TLS.
+// Each type that slices.SortFunc sorts adds some 20 KB, so short lists that are seldom sorted use sort.Slice.
 func TestSizeOfSmallProgram(t *testing.T) {
 	nightly.Long(t)
 	readme, err := os.ReadFile("../README.md")

@@ -4,6 +4,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"sort"
 
 	"hearsay/internal/discovery/iface"
 )
@@ -47,7 +48,7 @@ func upWithAddress(v6 bool) ([]place, error) {
 			found = append(found, place{ifi, routableFirst(its)})
 		}
 	}
-	slices.SortFunc(found, func(a, b place) int { return a.Index - b.Index })
+	sort.Slice(found, func(i, j int) bool { return found[i].Index < found[j].Index })
 	return found, nil
 }
 

@@ -3,6 +3,7 @@ package discovery
 import (
 	"net"
 	"slices"
+	"sort"
 	"sync/atomic"
 	"time"
 
@@ -47,7 +48,7 @@ func (m *Multicast) Joined() []Interface {
 	for i, p := range members {
 		out[i] = Interface{Name: p.Name, Index: p.Index, Addr: p.addrs[0], Hears: p.hears.Load()}
 	}
-	slices.SortFunc(out, func(a, b Interface) int { return a.Index - b.Index })
+	sort.Slice(out, func(i, j int) bool { return out[i].Index < out[j].Index })
 	return out
 }
 

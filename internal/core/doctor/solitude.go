@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/netip"
 	"slices"
+	"sort"
 	"strings"
 	"time"
 
@@ -123,7 +124,7 @@ func (s *Solitude) freshDials(now time.Time) (dials []Dial) {
 			dials = append(dials, d.what)
 		}
 	}
-	slices.SortFunc(dials, func(a, b Dial) int { return netip.AddrPort.Compare(a.Addr, b.Addr) })
+	sort.Slice(dials, func(i, j int) bool { return dials[i].Addr.Compare(dials[j].Addr) < 0 })
 	return dials
 }
 

@@ -2,6 +2,7 @@ package group
 
 import (
 	"slices"
+	"sort"
 	"strings"
 	"time"
 
@@ -66,7 +67,7 @@ func List(values []journal.Message, tokens []presence.Token) []Summary {
 			list = append(list, summarize(b, members[key]))
 		}
 	}
-	slices.SortFunc(list, func(a, b Summary) int { return strings.Compare(a.Name, b.Name) })
+	sort.Slice(list, func(i, j int) bool { return list[i].Name < list[j].Name })
 	return list
 }
 
