@@ -82,7 +82,7 @@ func TestVia(t *testing.T) {
 	}
 	long := strings.Repeat("x", wire.MaxBody+1) + "\n"
 	if code, out := run(long+"four\n"+long, "send", "--via", second.Name(), "--lines"); code != exit.Failed || strings.Count(out, "was not sent: it has 65537 bytes") != 2 ||
-		!strings.Contains(out, "1 sent\n") || !strings.Contains(out, "lines that were too long, and not sent: 2") {
+		!strings.Contains(out, "1 sent\n") || !strings.Contains(out, "lines that were not sent: 2") {
 		t.Errorf("of three lines two are too long: exit %d: %s", code, out)
 	}
 	for _, test := range []struct {

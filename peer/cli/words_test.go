@@ -68,7 +68,7 @@ func TestDoubtfulCommandsWorkAndSaySo(t *testing.T) {
 		{linked, []string{"send", "hello", "world"}, exit.OK, "<>", ""},
 		{linked, []string{"send", "-t", "a/b", "c/d", "-5"}, exit.OK, "<a/b>", ""},
 		{linked, []string{"send", "sales/till1", `{"a":1}`}, exit.OK, "<>", "write --topic sales/till1"},
-		{linked, []string{"send", "--topic", "T", "--keep", ""}, exit.OK, "<T>", `deletes the value of "T"`},
+		{linked, []string{"send", "--topic", "T", "--keep", ""}, exit.BadUsage, "", "keeps its value"},
 		{linked, []string{"status", "--json"}, exit.OK, `"name": "ann"`, ""},
 		{linked, []string{"get", "$share/g/a"}, exit.Failed, "", "only MQTT has shared subscriptions"},
 		{linked, []string{"send", "-t", "prices/*", "--keep", "1"}, exit.OK, "<prices/*>", "not wildcards"},

@@ -51,7 +51,7 @@ func (h *handler) remedy(m *api.Message, published, isLetter bool) string {
 	topic := paste.Word(m.Topic, "TOPIC")
 	switch {
 	case m.Kept && m.Text == "":
-		return "fix the command, and delete the value again to get it again: `hearsay send --topic " + topic + " --keep --raw </dev/null`"
+		return "fix the command, and delete the value again to get it again: give `hearsay send --import` a line with this topic, keep true and an empty text"
 	case m.Kept:
 		return "fix the command, and set the value again to get it again: `hearsay get --json " + topic + "` piped into `hearsay send --import`"
 	case m.Transient:

@@ -121,21 +121,3 @@ func TestAnIDThatCannotBeSentIsBadUsage(t *testing.T) {
 		t.Errorf("exit %d, sent %q, and said %q", code, got, stderr)
 	}
 }
-
-func TestInputThatDeletesAValueIsNamed(t *testing.T) {
-	for _, test := range []struct {
-		how, stdin string
-		deletes    bool
-	}{
-		{"-", "", true},
-		{"-", "1.5\n", false},
-		{"--lines", "1.5\r\n\r\n", true},
-		{"--lines", "\n1.5", false},
-		{"--lines", "", false},
-	} {
-		_, code, stderr := sendTo(t, test.stdin, "--topic", "p/a", "--keep", test.how)
-		if code != exit.OK || strings.Contains(stderr, `deletes the value of "p/a"`) != test.deletes {
-			t.Errorf("%s with %q: exit %d, and said %q", test.how, test.stdin, code, stderr)
-		}
-	}
-}

@@ -38,7 +38,7 @@ type Cmd struct {
 	target.Peer
 	Topic  cmdflag.ExactTexts `short:"t" env:"-" help:"The message's topic, such as prices/eu." placeholder:"TOPIC"`
 	Header cmdflag.ExactTexts `env:"-" help:"A header of the message; needs --topic, and may be repeated." placeholder:"KEY=VALUE"`
-	Keep   bool               `env:"-" help:"Make the text the topic's current value. An empty text deletes the value."`
+	Keep   bool               `env:"-" help:"Make the text the topic's current value. An empty text is refused: use the delete command."`
 	Jaeger string             `help:"URL of the Jaeger UI, such as http://127.0.0.1:16686. The command then prints a link to the trace." placeholder:"URL"`
 	Title  bool               `env:"-" help:"Put the text's first words into the title of its trace, if the peer runs with PEER_TRACE_PAYLOADS. It is for messages that you send by hand."`
 	JSON   bool               `name:"json" help:"Print each answer as JSON."`
@@ -193,7 +193,19 @@ func (c *Cmd) post() (node.Post, error) {
 		return post, sample.Check()
 	}
 	post.Text = cmdflag.JoinWords(c.Text)
-	return post, post.Check()
+	return post, checkPost(&post)
+}
+
+// errEmptyValue refuses what would delete a value at the whole site. Its usual cause is a command
+// that has failed, or a shell variable that is not set.
+var errEmptyValue = errors.New("the value is empty, so nothing is sent and the topic keeps its value; to delete that, run `hearsay delete`")
+
+// checkPost validates a message whose text is known.
+func checkPost(post *node.Post) error {
+	if post.Keep && len(post.Text) == 0 {
+		return errEmptyValue
+	}
+	return post.Check()
 }
 
 // readsInput reports whether all of standard input is sent as one message.
@@ -208,7 +220,7 @@ func (c *Cmd) sendText(s *iostreams.Streams, send sender, post node.Post, result
 		if post.Text, err = textinput.ReadMessage(s.In, c.Raw); err != nil {
 			return err
 		}
-		if err := post.Check(); err != nil {
+		if err := checkPost(&post); err != nil {
 			return exit.UsageError{Err: err}
 		}
 	}
@@ -220,12 +232,6 @@ func (c *Cmd) sendText(s *iostreams.Streams, send sender, post node.Post, result
 	traces.SayNotSampled(s, sent.NotSampled, c.Jaeger != "")
 	if err := post.CheckKey(); err != nil {
 		s.Sayf("warning: %v", err)
-	}
-	if c.Keep && c.readsInput() && len(post.Text) == 0 {
-		s.Sayf("standard input was empty, which deletes the value of %q", post.Topic)
-	}
-	if c.Keep && !c.readsInput() && len(post.Text) == 0 {
-		s.Sayf("the text was empty, perhaps from an unset shell variable, which deletes the value of %q; `%s delete` does that without this warning", post.Topic, s.Program)
 	}
 	if c.JSON {
 		return json.NewEncoder(result).Encode(sent)

@@ -36,7 +36,7 @@ func TestValuesAreSetReadAndDeleted(t *testing.T) {
 	sh.Refuses(exit.Failed, "2 match", "get", "--raw", "temp/+")
 
 	sh.Send("--once", "--group", "none", "--interface", "lo", "--join", addr, "--topic", "temp/in", "--header", "unit=C", "--keep", "21")
-	sh.Send("--topic", "temp/out", "--keep", "")
+	sh.Want("1 deleted", "delete", "temp/out")
 	out := sh.Want(`"topic":"temp/in","headers":{"unit":"C"},"text":"21","kept":true`, "get", "--json", "temp/#")
 	if strings.Count(out, "\n") != 1 {
 		t.Errorf("after the deletion: %s", out)

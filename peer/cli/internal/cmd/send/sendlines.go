@@ -31,12 +31,14 @@ type chunk struct {
 	text    []byte // the lines, including their line ends
 	count   int
 	tooLong int    // the size of a line that is too long to send; otherwise 0
+	refused bool   // an empty line was read, which is no value
 	warning string // why the first line may not be what the user meant
 	err     error  // the error from reading standard input
 }
 
 // sendLines sends each line as soon as it arrives. Lines that arrive while a request is in flight are batched into the next
 // request. A line that is too long is reported and skipped, as a peer does with its own standard input.
+// So is an empty line with --keep.
 func (c *Cmd) sendLines(s *iostreams.Streams, send sender, post node.Post, result *bytes.Buffer) error {
 	limit := roomFor(post)
 	chunks := make(chan chunk, chunksAhead)
@@ -49,7 +51,7 @@ func (c *Cmd) sendLines(s *iostreams.Streams, send sender, post node.Post, resul
 		// hand-overs wake no other. A blocking read would hold up that thread, and so would a node.
 		defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	}
-	go readChunks(in, limit, chunks, done)
+	go readChunks(in, lineRules{limit: limit, values: c.Keep}, chunks, done)
 
 	lines := lineSender{send: send, post: post}
 	if c.JSON {
@@ -78,15 +80,16 @@ func (c *Cmd) sendLines(s *iostreams.Streams, send sender, post node.Post, resul
 			lines.leftOut++
 			s.Sayf("line %d was not sent: it has %d bytes, the limit is %d", lines.sent()+lines.leftOut, next.tooLong, limit)
 		}
-	}
-	if c.Keep && lines.endsEmpty {
-		s.Sayf("the last line was empty, which deletes the value of %q", post.Topic)
+		if next.refused {
+			lines.leftOut++
+			s.Sayf("line %d was not sent: it is empty, so the topic keeps its value; to delete that, run `%s delete`", lines.sent()+lines.leftOut, s.Program)
+		}
 	}
 	if !c.JSON {
 		fmt.Fprintln(result, lines.summary())
 	}
 	if lines.leftOut > 0 {
-		return fmt.Errorf("lines that were too long, and not sent: %d", lines.leftOut)
+		return fmt.Errorf("lines that were not sent: %d", lines.leftOut)
 	}
 	return nil
 }
@@ -100,11 +103,32 @@ func roomFor(post node.Post) int {
 	})
 }
 
+// lineRules says which lines can be sent.
+type lineRules struct {
+	limit  int  // the maximum length of a line
+	values bool // each line is a value, so it must not be empty
+}
+
+// beforeRefused returns the start of lines, up to the first empty line that the rules refuse.
+func (r lineRules) beforeRefused(lines []byte) []byte {
+	if !r.values {
+		return lines
+	}
+	size := 0
+	for line := range bytes.Lines(lines) {
+		if len(api.LineText(line)) == 0 {
+			break
+		}
+		size += len(line)
+	}
+	return lines[:size]
+}
+
 // readChunks reads until the input ends or done is closed.
-func readChunks(input io.Reader, limit int, chunks chan<- chunk, done <-chan struct{}) {
+func readChunks(input io.Reader, rules lineRules, chunks chan<- chunk, done <-chan struct{}) {
 	defer close(chunks)
 	pass := func(c chunk) bool {
-		if c.count == 0 && c.tooLong == 0 && c.err == nil {
+		if c.count == 0 && c.tooLong == 0 && !c.refused && c.err == nil {
 			return true
 		}
 		select {
@@ -116,7 +140,7 @@ func readChunks(input io.Reader, limit int, chunks chan<- chunk, done <-chan str
 	}
 	in := textinput.NewBulkReader(input, 64<<10)
 	for {
-		next, more := readChunk(in, limit)
+		next, more := readChunk(in, rules)
 		if !pass(next) || !more {
 			return
 		}
@@ -124,10 +148,11 @@ func readChunks(input io.Reader, limit int, chunks chan<- chunk, done <-chan str
 }
 
 // readChunk returns the complete lines that are already buffered, or else waits for one line.
-func readChunk(in *bufio.Reader, limit int) (next chunk, more bool) {
+func readChunk(in *bufio.Reader, rules lineRules) (next chunk, more bool) {
 	// Take at most limit bytes, so that no line among them can be too long. The lines keep their
 	// line ends, which the peer strips.
-	lines, _ := in.Peek(min(in.Buffered(), limit))
+	lines, _ := in.Peek(min(in.Buffered(), rules.limit))
+	lines = rules.beforeRefused(lines)
 	count := bytes.Count(lines, newline)
 	if count > api.MaxBatchLines {
 		lines = lines[:api.MaxBatchLines]
@@ -143,8 +168,10 @@ func readChunk(in *bufio.Reader, limit int) (next chunk, more bool) {
 	switch {
 	case end != nil && !errors.Is(end, io.EOF):
 		next.err = end
-	case size > limit:
+	case size > rules.limit:
 		next.tooLong = size
+	case rules.values && end == nil && len(line) == 0:
+		next.refused = true
 	case end == nil || size > 0:
 		// End the line with CRLF. The peer strips one LF or CRLF, so with a plain LF it would also
 		// strip a CR that ends the text.
@@ -164,7 +191,6 @@ type lineSender struct {
 	tally     tally
 	transient int // how many of the sent lines were transient
 	leftOut   int
-	endsEmpty bool // the last line passed to add was empty
 }
 
 func (l *lineSender) sent() int { return int(l.tally.sent.Load()) }
@@ -184,10 +210,6 @@ func (l *lineSender) add(c chunk) error {
 	}
 	l.waiting.text = append(l.waiting.text, c.text...)
 	l.waiting.count += c.count
-	if c.count > 0 {
-		last := bytes.LastIndexByte(c.text[:len(c.text)-1], '\n') + 1
-		l.endsEmpty = len(api.LineText(c.text[last:])) == 0
-	}
 	return nil
 }
 

@@ -40,7 +40,7 @@ func TestChunksHoldTheLinesOfTheInput(t *testing.T) {
 			}
 		}
 		chunks := make(chan chunk)
-		go readChunks(strings.NewReader(input), limit, chunks, nil)
+		go readChunks(strings.NewReader(input), lineRules{limit: limit}, chunks, nil)
 		for c := range chunks {
 			if c.count != bytes.Count(c.text, newline) || c.count > api.MaxBatchLines {
 				t.Errorf("a chunk of %d lines counts %d", bytes.Count(c.text, newline), c.count)
