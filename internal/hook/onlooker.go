@@ -60,11 +60,7 @@ func (o *Onlooker) Publish(ctx context.Context, text []byte, traceparent string)
 
 // Post is Publish for a message that may have a topic.
 func (o *Onlooker) Post(ctx context.Context, post node.Post, traceparent string) (*Published, error) {
-	send := o.api.Post
-	if post.Hidden {
-		send = o.api.PostHidden
-	}
-	p, err := send(ctx, post, traceparent)
+	p, err := o.api.Post(ctx, post, traceparent)
 	if err != nil {
 		return nil, err
 	}

@@ -99,12 +99,16 @@ type AskOptions struct {
 
 // Ask publishes a request with the topic, headers and text of post, and yields the replies. The request is sent when the
 // iteration begins. Ask yields at least one reply or an error, and an error ends the iteration. If no reply arrives in time,
-// the error is a *Refusal with status 504.
+// the error is a *Refusal with status 504. Ask refuses the other fields of post, except Transient.
 func (c *Client) Ask(ctx context.Context, post node.Post, options AskOptions) iter.Seq2[Message, error] {
-	query := queryOf(&post)
+	query := queryOf(&node.Post{Topic: post.Topic, Headers: post.Headers})
 	query.Set("timeout", cmp.Or(options.Timeout, node.DefaultAskFor).String())
 	query.Set("all", strconv.FormatBool(options.All))
 	return func(yield func(Message, error) bool) {
+		if err := checkRequest(&post); err != nil {
+			yield(Message{}, err)
+			return
+		}
 		l, err := c.open(ctx, http.MethodPost, "/ask", query, post.Text, options.Traceparent)
 		if err != nil {
 			yield(Message{}, err)
@@ -123,6 +127,9 @@ func (c *Client) Ask(ctx context.Context, post node.Post, options AskOptions) it
 // Reply answers request with the headers and the text of post. traceparent is the parent span of the reply. If it is empty,
 // the request is the parent.
 func (c *Client) Reply(ctx context.Context, request *Message, post node.Post, traceparent string) (Published, error) {
+	if err := checkReply(&post); err != nil {
+		return Published{}, err
+	}
 	post.Topic = node.ReplyTopic(request.AllHeaders())
 	if post.Topic == "" {
 		return Published{}, node.ErrNoRequest

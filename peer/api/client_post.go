@@ -7,30 +7,23 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptrace"
-	"net/url"
 	"slices"
 	"sync/atomic"
 
 	"hearsay/peer/node"
 )
 
-// Post publishes post as one message. It ignores post.Hidden. If the message may have been
-// published despite an error, the error says so.
+// Post publishes post as one message. It refuses Replaces, Async and Bulk, which need an embedded
+// node, with an error that wraps [node.ErrBadPost]. If the message may have been published despite
+// an error, the error says so.
 //
 // traceparent is the W3C parent span of the message, or empty. The tracestate and the baggage come
 // from ctx.
 func (c *Client) Post(ctx context.Context, post node.Post, traceparent string) (Published, error) {
-	return c.postWith(ctx, queryOf(&post), post, traceparent)
-}
-
-// PostHidden is like Post, but only readers with a filter that matches the topic get the message.
-func (c *Client) PostHidden(ctx context.Context, post node.Post, traceparent string) (Published, error) {
+	if err := checkPost(&post); err != nil {
+		return Published{}, err
+	}
 	query := queryOf(&post)
-	query.Set("hidden", "true")
-	return c.postWith(ctx, query, post, traceparent)
-}
-
-func (c *Client) postWith(ctx context.Context, query url.Values, post node.Post, traceparent string) (Published, error) {
 	path := "/messages"
 	if len(query) > 0 {
 		path = "/publish?" + encodeQuery(query)
@@ -54,7 +47,11 @@ func (c *Client) TakesBatches() bool { return c.batches.Load() }
 
 // PostLines publishes each line of post.Text as a message: see [LineText], [MaxBatchBytes] and [MaxBatchLines]. Even after
 // an error, the returned Batch counts the lines that are known to be published. If ids is true, it also lists their IDs.
+// It refuses what [Client.Post] refuses, and also Key and Single.
 func (c *Client) PostLines(ctx context.Context, post node.Post, ids bool, traceparent string) (Batch, error) {
+	if err := checkBatch(&post); err != nil {
+		return Batch{}, err
+	}
 	query := queryOf(&post)
 	if ids {
 		query.Set("ids", "true")

@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 	"time"
 
 	"hearsay/peer/node"
@@ -70,6 +71,7 @@ type Feed struct {
 	lines   *bufio.Reader
 	parsed  Message // parsed is reused for each line, which saves an allocation.
 	clock   streamClock
+	gap     bool        // gap says that the next message that is not transient must have Gap set.
 	silence *time.Timer // silence cancels ctx when it fires.
 }
 
@@ -114,6 +116,11 @@ func (c *Client) Subscribe(ctx context.Context, options node.ListenOptions) (*Fe
 		return nil, err
 	}
 	f.begin(resp)
+	if options.Gap && options.Position != "" {
+		// The query can say only one of the two, so the feed reports this gap itself.
+		f.lines.Reset(io.MultiReader(strings.NewReader(`{"gap":true}`+"\n"), resp.Body))
+		f.gap = true
+	}
 	return f, nil
 }
 
@@ -147,6 +154,10 @@ func (f *Feed) Next() (line Line, err error) {
 		return line, err
 	}
 	line, err = f.parse(data)
+	if f.gap && line.ID != "" && !line.Transient {
+		line.Gap = true
+		f.gap = false
+	}
 	if line.TTLMS > 0 {
 		f.clock.date(&line, time.Now())
 	}

@@ -14,11 +14,10 @@ func TestAHiddenMessageReachesOnlyReadersThatAskForItsTopic(t *testing.T) {
 	unfiltered := subscribe(t, c, node.ListenOptions{})
 	wildcard := subscribe(t, c, node.ListenOptions{Topics: []string{"#"}})
 	asking := subscribe(t, c, node.ListenOptions{Topics: []string{"$a"}})
-	if _, err := c.PostHidden(patient(t), node.Post{Topic: "$a", Text: []byte("hidden")}, ""); err != nil {
+	if _, err := c.Post(patient(t), node.Post{Topic: "$a", Text: []byte("hidden"), Hidden: true}, ""); err != nil {
 		t.Fatal(err)
 	}
-	// Post is documented to ignore the field Hidden.
-	if _, err := c.Post(patient(t), node.Post{Topic: "b", Text: []byte("shown"), Hidden: true}, ""); err != nil {
+	if _, err := c.Post(patient(t), node.Post{Topic: "b", Text: []byte("shown")}, ""); err != nil {
 		t.Fatal(err)
 	}
 	got := [3]string{nextLine(t, unfiltered).Text, nextLine(t, wildcard).Text, nextLine(t, asking).Text}

@@ -159,6 +159,9 @@ func queryOf(post *node.Post) url.Values {
 	if post.Transient {
 		query.Set("transient", "true")
 	}
+	if post.Hidden {
+		query.Set("hidden", "true")
+	}
 	if post.Copies != 0 {
 		query.Set("copies", sendoption.FormatCopies(post.Copies))
 	}

@@ -214,6 +214,7 @@ func (c *Consumer) next(ctx context.Context, feed *api.Feed) (api.Line, error) {
 // snapshot of the kept values every time. Resuming from the position is not enough, because values
 // that the peer has copied from a neighbor's snapshot do not appear in its log.
 func (c *Consumer) open(ctx context.Context) (*api.Feed, error) {
+	c.options.Gap = c.options.Gap && c.options.Position == "" // The feed that gave the position has reported the gap.
 	c.options.Current = c.values.current
 	c.options.CatchUp = c.values.current && !c.values.pending
 	c.options.Deletions = c.values.current && len(c.values.topics) > 0
