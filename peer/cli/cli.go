@@ -125,6 +125,9 @@ func MainAs(name string, args []string, stdin io.Reader, stdout, stderr io.Write
 	}
 	text := progname.Replace(redact.Text(err.Error(), args), name)
 	fmt.Fprintf(stderr, "%s: %s\n", name, strings.ReplaceAll(text, "\n", "; "))
+	if stopped, ok := errors.AsType[exit.SignalError](err); ok {
+		return exit.BySignal(stopped.Signal)
+	}
 	if _, bad := errors.AsType[exit.UsageError](err); bad {
 		return exit.BadUsage
 	}

@@ -295,5 +295,8 @@ func (c *Consumer) follow(ctx context.Context, feed *api.Feed) error {
 			return err
 		}
 	}
+	if c.left == 0 { // The last command has finished while the reader was being stopped.
+		return errCounted
+	}
 	return ctx.Err()
 }

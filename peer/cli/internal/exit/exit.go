@@ -1,7 +1,10 @@
 // Package exit defines the program's exit codes, and the errors with which a command selects one.
 package exit
 
-import "errors"
+import (
+	"errors"
+	"os"
+)
 
 // The exit codes.
 const (
@@ -18,3 +21,13 @@ func (e UsageError) Unwrap() error { return e.Err }
 
 // ErrReported makes a command exit with Failed and print no error.
 var ErrReported = errors.New("see the report")
+
+// SignalError says that a signal has stopped a command before it had done what was asked for. The
+// program prints the error, and then ends by that signal.
+type SignalError struct {
+	Signal os.Signal
+	Err    error
+}
+
+func (e SignalError) Error() string { return e.Err.Error() }
+func (e SignalError) Unwrap() error { return e.Err }

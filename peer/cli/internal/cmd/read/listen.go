@@ -20,6 +20,7 @@ import (
 	"hearsay/peer/cli/internal/cmdflag"
 	"hearsay/peer/cli/internal/consumer"
 	"hearsay/peer/cli/internal/display"
+	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/cli/internal/iostreams"
 	"hearsay/peer/cli/internal/progname"
 	"hearsay/peer/cli/internal/resume"
@@ -78,6 +79,9 @@ const drainBeginsAfter = 200 * time.Millisecond
 // errTimedOut is the context cause when `hearsay listen` reaches its --timeout.
 var errTimedOut = errors.New("--timeout has passed")
 
+// errStopped says that a signal has ended a read with --count or --until too early.
+var errStopped = errors.New("stopped before --count or --until was reached")
+
 // errOutputClosed is the context cause when the other end of standard output has been closed, as in
 // `hearsay listen | head`.
 var errOutputClosed = errors.New("standard output is closed")
@@ -93,8 +97,8 @@ func (c *ListenCmd) Run(k *kong.Context, s *iostreams.Streams) error {
 	signals := make(chan os.Signal, 2) // the first signal starts --drain, and a second cuts it short
 	signal.Notify(signals, iostreams.EndSignals()...)
 	defer signal.Stop(signals)
-	interrupted, stop := context.WithCancel(context.Background())
-	defer stop()
+	interrupted, stop := context.WithCancelCause(context.Background())
+	defer stop(nil)
 	if c.Timeout != nil {
 		var cancel context.CancelFunc
 		interrupted, cancel = context.WithTimeoutCause(interrupted, *c.Timeout, errTimedOut)
@@ -124,8 +128,8 @@ func (c *ListenCmd) Run(k *kong.Context, s *iostreams.Streams) error {
 	go func() {
 		defer endDrain()
 		select {
-		case <-signals:
-			stop()
+		case caught := <-signals:
+			stop(exit.SignalError{Signal: caught, Err: errStopped})
 		case <-interrupted.Done():
 		}
 		c.drain(drained, signals, log)
@@ -146,12 +150,12 @@ func (c *ListenCmd) Run(k *kong.Context, s *iostreams.Streams) error {
 		if err != nil && (iostreams.IsBrokenPipe(err) || errors.Is(context.Cause(ctx), errOutputClosed)) {
 			c.warnOfClosedPipe(log)
 		}
-		done <- c.outcome(ctx, r, err)
+		done <- c.outcome(ctx, interrupted, r, err)
 	}()
 	select {
 	case err = <-done:
 	case <-interrupted.Done():
-		err = c.waitForLast(done)
+		err = c.waitForLast(interrupted, done)
 	}
 	if _, short := errors.AsType[tooFewError](err); short && !c.AllowAlone {
 		if client, absent := c.Client(); absent == nil {
@@ -163,7 +167,7 @@ func (c *ListenCmd) Run(k *kong.Context, s *iostreams.Streams) error {
 
 // outcome converts err, the result of Consumer.Run, to the result of `hearsay listen`. A signal, a
 // closed output or --timeout is a normal end, unless the read had a goal that it did not reach.
-func (c *ListenCmd) outcome(ctx context.Context, r *consumer.Consumer, err error) error {
+func (c *ListenCmd) outcome(ctx, interrupted context.Context, r *consumer.Consumer, err error) error {
 	stopped := ctx.Err() != nil && errors.Is(err, ctx.Err())
 	timedOut := stopped && errors.Is(context.Cause(ctx), errTimedOut)
 	switch {
@@ -174,14 +178,22 @@ func (c *ListenCmd) outcome(ctx context.Context, r *consumer.Consumer, err error
 	case timedOut && c.Until != nil:
 		return fmt.Errorf("--until was not reached within --timeout %v; allow more time", *c.Timeout)
 	case stopped || iostreams.IsBrokenPipe(err):
-		return c.stoppedEarly()
+		return c.stoppedEarly(interrupted)
 	}
 	return err
 }
 
-// stoppedEarly returns the command's error after a signal, or after its output was closed.
-func (c *ListenCmd) stoppedEarly() error {
-	if c.RequireComplete && c.Until != nil {
+// stoppedEarly returns the command's error after a signal, after its output was closed, or if its
+// output was blocked at --timeout. A script must not take an unfinished wait for a finished one.
+func (c *ListenCmd) stoppedEarly(interrupted context.Context) error {
+	hasGoal := c.Count != nil || c.Until != nil
+	cause := context.Cause(interrupted)
+	switch {
+	case hasGoal && errors.Is(cause, errStopped):
+		return cause
+	case hasGoal && errors.Is(cause, errTimedOut):
+		return fmt.Errorf("--count or --until was not reached within --timeout %v, because standard output is not being read", *c.Timeout)
+	case c.RequireComplete && c.Until != nil:
 		return errors.New("the read was stopped before --until, so it is incomplete; run it again")
 	}
 	return nil
@@ -189,7 +201,7 @@ func (c *ListenCmd) stoppedEarly() error {
 
 // waitForLast waits for the reader to end after a signal. Without --exec the wait is limited, because a reader that prints
 // to a full pipe would never end.
-func (c *ListenCmd) waitForLast(done <-chan error) error {
+func (c *ListenCmd) waitForLast(interrupted context.Context, done <-chan error) error {
 	if c.Exec != nil {
 		return <-done
 	}
@@ -197,7 +209,7 @@ func (c *ListenCmd) waitForLast(done <-chan error) error {
 	case err := <-done:
 		return err
 	case <-time.After(iostreams.FlushFor):
-		return c.stoppedEarly()
+		return c.stoppedEarly(interrupted)
 	}
 }
 

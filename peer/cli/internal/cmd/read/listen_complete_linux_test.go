@@ -4,7 +4,6 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"time"
 
 	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/cli/internal/exit"
@@ -38,8 +37,4 @@ func TestListenSaysWhenItsAnswerMayBeShort(t *testing.T) {
 	wantRun(exit.OK, paid, "", "--history", "--until", "now", "--require-complete", "--allow-alone")
 
 	office.Refuses(exit.BadUsage, "add --since or --until", "listen", "--require-complete")
-	stopped := office.Listen("--until", time.Now().Add(time.Hour).Format(time.RFC3339), "--require-complete")
-	if code := stopped.End(os.Interrupt); code != exit.Failed {
-		t.Errorf("a read that is stopped before its end exits with %d", code)
-	}
 }

@@ -5,13 +5,10 @@ import (
 	"os"
 	"os/signal"
 	"sync/atomic"
-	"time"
 
+	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/cli/internal/iostreams"
 )
-
-// interruptedCode is the exit code with which a shell reports Ctrl+C.
-const interruptedCode = 130
 
 // tally is how far --lines has come. The handler of Ctrl+C reads it while the sender writes it.
 type tally struct {
@@ -46,11 +43,7 @@ func (t *tally) reportAtInterrupt(s *iostreams.Streams, once bool) (stop func())
 		}
 		signal.Stop(interrupts)
 		s.Sayf("%s", t.report(once))
-		// A shell stops its script only if the signal itself has ended the command. Windows cannot send it.
-		if self, err := os.FindProcess(os.Getpid()); err == nil && self.Signal(os.Interrupt) == nil {
-			time.Sleep(time.Second)
-		}
-		os.Exit(interruptedCode)
+		os.Exit(exit.BySignal(os.Interrupt))
 	}()
 	return func() {
 		signal.Stop(interrupts)
