@@ -87,7 +87,7 @@ func awaitUnlogged(t *testing.T, replicas []replica, text string) {
 	t.Helper()
 	for _, r := range replicas {
 		eventually(t, patience, fmt.Sprintf("%s has %q", r.status.Name, text), func() error {
-			out, err := command{}.run(t.Context(), "docker", "exec", r.id, "/peer", "listen", "--history", "--until", "now")
+			out, err := command{}.run(t.Context(), "docker", "exec", r.id, "/peer", "listen", "--history", "--until", "now", "--allow-incomplete")
 			if err == nil && !strings.Contains(out, text) {
 				err = fmt.Errorf("it has %q", out)
 			}

@@ -164,7 +164,7 @@ func (a *audit) checkDeliveries(all truth) error {
 	}
 	// The lab says that each connected peer has each message.
 	return forEachContainer(connected, func(p replica) error {
-		log, err := a.docker.run(a.t.Context(), "docker", "exec", p.id, "/peer", "listen", "--json", "--since", "1h", "--until", "now")
+		log, err := a.docker.run(a.t.Context(), "docker", "exec", p.id, "/peer", "listen", "--json", "--since", "1h", "--until", "now", "--allow-incomplete")
 		for _, id := range a.sent {
 			if err == nil && !strings.Contains(log, strconv.Quote(id)) {
 				err = fmt.Errorf("%s lacks %s, although the lab says that it has it", p.status.Name, id)

@@ -181,7 +181,7 @@ func TestPeersThatStartDuringAPartitionDoNotBridgeIt(t *testing.T) {
 	a.do("up", "--detach", "--no-build", "--no-recreate", "--scale", "peer=7", "peer")
 	a.awaitMesh(7)
 	for _, p := range a.peers {
-		log := a.docker.must(t, "docker", "exec", p.id, "/peer", "listen", "--since", "1h", "--until", "now")
+		log := a.docker.must(t, "docker", "exec", p.id, "/peer", "listen", "--since", "1h", "--until", "now", "--allow-incomplete")
 		onTheLeft := p.number <= 2 || p.number >= 6
 		if strings.Contains(log, "only on the left") != onTheLeft {
 			t.Errorf("%s has %q", p.status.Name, log)

@@ -118,6 +118,7 @@ paths:
         - $ref: "#/components/parameters/history"
         - {name: since, in: query, description: "Without a position, begin at this [time](peer.md#times-and-sizes)", schema: {type: string}}
         - {name: until, in: query, description: "End at this time, with the notice `end`. `now` is the current end of the log", schema: {type: string}}
+        - {name: allow_incomplete, in: query, description: "With `until`, end cleanly even if [messages are missing](readers.md#read-by-time). Without this or `notices`, such a response is cut off after the notice `end`", schema: {type: boolean, default: false}}
         - {name: current, in: query, description: "First send the current value of each matching topic, and none of its older updates", schema: {type: boolean, default: false}}
         - {name: deletions, in: query, description: "With `current`, add the deletions that the peer remembers", schema: {type: boolean, default: false}}
         - {name: catchup, in: query, description: "With `current`, first send every update since your position, and then the values that had no update", schema: {type: boolean, default: false}}

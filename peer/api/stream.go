@@ -23,6 +23,8 @@ type streamRequest struct {
 	notices    bool // of losses, and of the peer's state
 	progress   bool // it is told where it is, also without a message
 
+	allowsHoles bool // a stream with until ends cleanly even if messages are missing
+
 	// positions is the least time between two positions, which messages then lack. With zero each message has one.
 	positions time.Duration
 }
@@ -187,7 +189,7 @@ func (s *Server) stream(response http.ResponseWriter, r *http.Request, want stre
 		}
 	}
 	if want.ToEnd || !want.Until.IsZero() {
-		out.end()
+		out.end(want.allowsHoles)
 	}
 }
 

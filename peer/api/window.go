@@ -20,11 +20,20 @@ import (
 // clock is ahead of the peer's.
 const clockSlack = time.Minute
 
+// allowIncomplete is the parameter with which a client accepts a read that lacks messages.
+const allowIncomplete = "allow_incomplete"
+
 // parseWindow parses the query parameters since and until, which select messages by time.
 //
 // It rejects an until in the past on a stream that starts now, because that stream would be empty.
 // A client that sets ?notices may still request such a stream, to learn its starting position.
-func (want *streamRequest) parseWindow(query url.Values) error {
+func (want *streamRequest) parseWindow(query url.Values) (err error) {
+	if want.allowsHoles, err = bareSwitch(query, allowIncomplete); err != nil {
+		return err
+	}
+	if want.allowsHoles && !query.Has("until") {
+		return errors.New(allowIncomplete + " is for a stream that ends: add until")
+	}
 	if !query.Has("since") && !query.Has("until") {
 		return nil
 	}
@@ -75,8 +84,9 @@ func setWindow(query url.Values, options *node.ListenOptions) {
 }
 
 // end finishes a stream that has an until parameter. If the stream has not reached that time, end aborts the response, so
-// that the client does not mistake it for complete.
-func (o *relay) end() {
+// that the client does not mistake it for complete. It does the same if the stream has a hole, unless the client
+// reads notices or allows holes.
+func (o *relay) end(allowsHoles bool) {
 	past, cancel := context.WithCancel(context.Background())
 	cancel()
 	if _, err := o.sub.Next(past); !errors.Is(err, io.EOF) {
@@ -85,11 +95,34 @@ func (o *relay) end() {
 	o.notices.tell(o.w)
 	o.progress.tellLive(o.w)
 	o.progress.tellPosition(o.w)
-	if o.events || o.notices != nil {
-		last := windowNoticeOf(o.sub.Incomplete())
+	last := windowNoticeOf(o.sub.Incomplete())
+	aborts := false
+	if o.notices == nil && !allowsHoles {
+		last, aborts = withHole(last, o.sub.Missed())
+	}
+	if o.events || o.notices != nil || aborts {
 		last.End = true
 		writeNotice(o.w, o.events, "end", last)
 	}
+	if aborts {
+		_ = o.w.FlushError() // The client gets what there is, and the reason.
+		panic(http.ErrAbortHandler)
+	}
+}
+
+// withHole reports whether a read that ends with the notice last has a hole, and if so explains that
+// in the notice. missed is the number of messages that the read has lost.
+func withHole(last windowNotice, missed uint64) (_ windowNotice, hasHole bool) {
+	switch {
+	case lack.Cause(last.Incomplete).IsFault():
+	case missed > 0:
+		last.Incomplete = string(lack.Lost)
+		last.Warning = fmt.Sprintf("%d messages, of any topic, were lost before they could be read; the peer's log says why", missed)
+	default:
+		return last, false
+	}
+	last.Warning += "; to accept such a result, add " + allowIncomplete + "=true"
+	return last, true
 }
 
 // windowNotice is a line in a stream with since or until. It says that the stream has reached

@@ -15,7 +15,8 @@ const findNeighbor = "if there should be one, start it, or run `hearsay doctor`"
 
 // Incomplete returns the reason why a read of a time range may be missing messages, or nil if the read is complete. The result
 // is final once Next has returned io.EOF. Before that, and for a subscription without an end time, only the cause "expired" is
-// reported. Incomplete is safe for concurrent use. The causes are:
+// reported. Incomplete is safe for concurrent use. If several causes apply, it reports "unreached" or "disk" before the
+// others. The causes are:
 //
 //	expired    ListenOptions.Since is older than the retention time
 //	lost       the subscription has reported missed messages or a gap

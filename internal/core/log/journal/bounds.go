@@ -72,12 +72,15 @@ func (b *timeBounds) takeVerdict(verdict lack.Verdict, atEnd, lost bool) (ended 
 		return false
 	}
 	switch {
+	case b.incomplete.IsFault():
+	case verdict.Cause.IsFault(): // Readers fail for such a cause, so no other may hide it.
+		b.incomplete = verdict.Cause
+		b.absent = verdict.Absent
 	case b.incomplete != "":
 	case lost:
 		b.incomplete = lack.Lost
 	default:
 		b.incomplete = verdict.Cause
-		b.absent = verdict.Absent
 	}
 	return true
 }

@@ -17,14 +17,16 @@ func TestAReadByTimeEndsWhenNoMoreCanComeAndSaysWhatItLacks(t *testing.T) {
 		ended   bool
 		cause   lack.Cause
 	}{
-		"it has all":            {ended: true},
-		"more is on its way":    {verdict: lack.Verdict{Wait: true}},
-		"it has no neighbor":    {verdict: lack.Verdict{Cause: lack.NoNeighbor}, ended: true, cause: lack.NoNeighbor},
-		"its start has expired": {ago: time.Hour, verdict: lack.Verdict{Cause: lack.NoNeighbor}, ended: true, cause: lack.Expired},
-		"it has a gap":          {then: func(_ *peer, r *Reader) { r.FlagGap() }, ended: true, cause: lack.Lost},
-		"it has missed one":     {then: (*peer).loseOne, ended: true, cause: lack.Lost},
-		"it waits at a hole":    {then: (*peer).openHole},
-		"nothing can fill that": {then: (*peer).openHole, verdict: lack.Verdict{Cause: lack.Unreached}, ended: true, cause: lack.Unreached},
+		"it has all":               {ended: true},
+		"more is on its way":       {verdict: lack.Verdict{Wait: true}},
+		"it has no neighbor":       {verdict: lack.Verdict{Cause: lack.NoNeighbor}, ended: true, cause: lack.NoNeighbor},
+		"its start has expired":    {ago: time.Hour, verdict: lack.Verdict{Cause: lack.NoNeighbor}, ended: true, cause: lack.Expired},
+		"an expiry hides no fault": {ago: time.Hour, verdict: lack.Verdict{Cause: lack.Unreached}, ended: true, cause: lack.Unreached},
+		"nor does a gap":           {then: func(_ *peer, r *Reader) { r.FlagGap() }, verdict: lack.Verdict{Cause: lack.DiskStalled}, ended: true, cause: lack.DiskStalled},
+		"it has a gap":             {then: func(_ *peer, r *Reader) { r.FlagGap() }, ended: true, cause: lack.Lost},
+		"it has missed one":        {then: (*peer).loseOne, ended: true, cause: lack.Lost},
+		"it waits at a hole":       {then: (*peer).openHole},
+		"nothing can fill that":    {then: (*peer).openHole, verdict: lack.Verdict{Cause: lack.Unreached}, ended: true, cause: lack.Unreached},
 	} {
 		p := firstPeer(t)
 		p.FollowClock(time.Hour)

@@ -58,6 +58,10 @@ const (
 	DiskStalled Cause = "disk"
 )
 
+// IsFault reports whether the cause is a fault that keeps messages from the reader, so that a
+// later read may get more. The other causes are also found at a healthy site.
+func (c Cause) IsFault() bool { return c == Unreached || c == DiskStalled }
+
 // Query asks whether a peer has the messages that were published between two times. Times count from the peer's start.
 type Query struct {
 	Since time.Duration

@@ -19,34 +19,47 @@ const (
 )
 
 // completeness tracks whether the peer has reported that this run may be missing messages. It lasts
-// across reconnects, and implements --require-complete.
+// across reconnects, and decides whether the read fails.
 type completeness struct {
 	required   bool // see Config.RequireComplete
+	allowHoles bool // see Config.AllowIncomplete
 	allowAlone bool
 	bounded    bool // the read ends at --until
 	log        *slog.Logger
 
 	warning string // describes the first cause and its remedy; empty while the read is complete
+	hole    string // is like warning, but only for a cause that fails a read with --until by default
 }
 
-// note records the reason if line says that the read may be missing messages. Without
-// --require-complete, it logs a warning. Only the first reason is kept.
+// note records the reason if line says that the read may be missing messages. It logs a warning,
+// unless the reason becomes the read's error. Only the first reason is kept, and the first hole.
 func (c *completeness) note(line *api.Line) {
 	cause := lack.Cause(line.Incomplete)
-	if cause == "" || c.warning != "" || cause == lack.NoNeighbor && c.allowAlone {
+	isNews := c.warning == "" || c.hole == "" && cause.IsFault()
+	if cause == "" || !isNews || cause == lack.NoNeighbor && c.allowAlone {
 		return
 	}
-	c.warning = cmp.Or(line.Warning, line.Incomplete)
+	text := cmp.Or(line.Warning, line.Incomplete)
 	if cause == lack.NoNeighbor {
-		c.warning += "; if it is the only peer, add --allow-alone"
+		text += "; if it is the only peer, add --allow-alone"
 	}
-	if !c.required {
-		c.log.Warn(mayLack+": "+c.warning, "incomplete", line.Incomplete)
+	c.warning = cmp.Or(c.warning, text)
+	if cause.IsFault() {
+		c.hole = text
+	}
+	if c.failure() == nil {
+		c.log.Warn(mayLack+": "+text, "incomplete", line.Incomplete)
 	}
 }
 
-// noteLoss marks the read as incomplete after a loss. The caller logs the loss.
-func (c *completeness) noteLoss() { c.warning = cmp.Or(c.warning, lostWarning) }
+// noteLoss marks the read as incomplete after a loss. The caller logs the loss. A gap alone is no
+// hole, because it is often a false alarm.
+func (c *completeness) noteLoss(missed uint64) {
+	c.warning = cmp.Or(c.warning, lostWarning)
+	if missed > 0 {
+		c.hole = cmp.Or(c.hole, lostWarning)
+	}
+}
 
 // hopeless reports whether a read without --until must fail now, because it is incomplete and
 // --require-complete is set. A read with --until first delivers all available messages, and fails
@@ -55,10 +68,13 @@ func (c *completeness) hopeless() bool { return !c.bounded && c.failure() != nil
 
 // failure returns the error for a read that ends now, or nil if the read is acceptable.
 func (c *completeness) failure() error {
-	if !c.required || c.warning == "" {
-		return nil
+	switch {
+	case c.required && c.warning != "":
+		return fmt.Errorf("%s: %s", mayLack, cmp.Or(c.hole, c.warning))
+	case c.bounded && c.hole != "" && !c.allowHoles:
+		return fmt.Errorf("%s: %s; to accept such a result, add --allow-incomplete", mayLack, c.hole)
 	}
-	return fmt.Errorf("%s: %s", mayLack, c.warning)
+	return nil
 }
 
 // logState logs that the peer has no neighbor, is catching up, or has caught up. It logs nothing

@@ -17,6 +17,9 @@ func TestAReadByTimeSaysWhenItMayLackMessages(t *testing.T) {
 		endExpired = `{"end":true,"incomplete":"expired","warning":"too old"}` + "\n"
 		missed     = `{"missed":3}` + "\n"
 		alone      = `{"state":"alone"}` + "\n"
+		unreached  = `{"end":true,"incomplete":"unreached","warning":"till is off"}` + "\n"
+		disk       = `{"end":true,"incomplete":"disk","warning":"disk is full"}` + "\n"
+		gap        = `{"gap":true}` + "\n"
 		caughtUp   = `{"state":"complete"}` + "\n"
 	)
 	a, b := message("a", "p1"), message("b", "p2")
@@ -30,6 +33,13 @@ func TestAReadByTimeSaysWhenItMayLackMessages(t *testing.T) {
 		logged, failure string // the log has the one once; empty is no warning, and no error
 	}{
 		"a whole read is silent":            {strict, []string{a + end}, "a ", "", ""},
+		"a missing machine fails it":        {bounded, []string{a + unreached}, "a ", "", "till is off"},
+		"also after an expiry":              {bounded, []string{expired + a + unreached}, "a ", "too old", "till is off"},
+		"a stalled disk fails it":           {bounded, []string{a + disk}, "a ", "", "disk is full"},
+		"a counted loss fails it":           {bounded, []string{expired + missed + a + endExpired}, "a ", "missed=3", "--allow-incomplete"},
+		"a gap only warns":                  {bounded, []string{gap + a + end}, "a ", "number is unknown", ""},
+		"holes may be allowed":              {Config{Span: toEnd, AllowIncomplete: true}, []string{a + unreached}, "a ", "till is off", ""},
+		"without an end, a loss warns":      {Config{Count: 1}, []string{missed + a}, "a ", "missed=3", ""},
 		"a short one warns":                 {bounded, []string{alone + a + endAlone}, "a ", "no neighbor", ""},
 		"it warns of one cause once":        {bounded, []string{expired + a + endExpired}, "a ", "too old", ""},
 		"the switch fails it, at its end":   {strict, []string{expired + a + endExpired}, "a ", "", "too old"},

@@ -38,6 +38,7 @@ type Config struct {
 	Group *node.GroupOptions // makes the reader a member of a consumer group; may be nil
 
 	RequireComplete bool // a read that may lack messages is an error
+	AllowIncomplete bool // a read with an end succeeds although a machine was unreachable or messages were lost
 	AllowAlone      bool // a peer without a neighbor causes neither an error nor a warning
 
 	Store   bookmark.Store                            // prints the lines and stores the position
@@ -98,6 +99,7 @@ func New(cfg Config) (*Consumer, error) {
 	c.options.Name = cfg.Name
 	c.expiry = new(expiry)
 	c.whole = completeness{required: cfg.RequireComplete, allowAlone: cfg.AllowAlone, bounded: cfg.Span.ToEnd || !cfg.Span.Until.IsZero(), log: cfg.Log}
+	c.whole.allowHoles = cfg.AllowIncomplete
 	position, err := cfg.Store.Start()
 	if err != nil {
 		cfg.Log.Error("the resume file is damaged: messages since the last run may be missing", "file", cfg.Store.Path(), "err", err)
@@ -278,7 +280,7 @@ func (c *Consumer) follow(ctx context.Context, feed *api.Feed) error {
 			err = c.live(&line)
 		case line.Missed > 0 || line.Gap:
 			c.warnOfLoss(&line.Message)
-			c.whole.noteLoss()
+			c.whole.noteLoss(line.Missed)
 			if c.whole.hopeless() {
 				return errCounted
 			}

@@ -22,7 +22,7 @@
 //	expiry.go       the time to live of the current message
 //	span.go         converts --since and --until to the peer's clock
 //	since.go        the --since cutoff, stored in FILE.since
-//	complete.go     detects an incomplete read; --require-complete
+//	complete.go     detects an incomplete read, and decides whether it fails
 //	report.go       reports progress to the peer
 //	standin.go      a placeholder feed that keeps a busy consumer listed as connected
 //	member.go       --consumer-group: acknowledges messages; the mesh stores the position and attempt counts

@@ -56,7 +56,8 @@ type ListenCmd struct {
 	Until   *string        `env:"-" help:"Read the messages published up to this time, and then exit. Write now to stop at the current end of the log." placeholder:"TIME"`
 	Timeout *time.Duration `env:"-" help:"Exit after this duration. The exit code is 1 if no peer has answered by then, or if --count or --until was not reached." placeholder:"DURATION"`
 
-	RequireComplete bool `env:"-" help:"Exit 1 if a read with --since or --until may be missing messages. Without this flag, that is only a warning."`
+	RequireComplete bool `env:"-" help:"Exit 1 if a read with --since or --until may be missing messages for any cause, also for one that is otherwise only a warning."`
+	AllowIncomplete bool `env:"-" help:"Exit 0 from a read with --until even if a machine was unreachable, the peer's disk is stalled or messages were lost."`
 	AllowAlone      bool `env:"-" help:"Do not warn or fail if the peer knows no other peer, as at a site with one peer."`
 
 	Exec        *string            `env:"-" help:"Run this shell command for each message, and retry it until it succeeds. It gets the payload on standard input, and the message's other fields in HEARSAY_ environment variables." placeholder:"COMMAND"`
@@ -259,6 +260,7 @@ func (c *ListenCmd) newConsumer(drained context.Context, s *iostreams.Streams, l
 	cfg.Skip = c.Skip
 	cfg.Group = c.group()
 	cfg.RequireComplete = c.RequireComplete
+	cfg.AllowIncomplete = c.AllowIncomplete
 	cfg.AllowAlone = c.AllowAlone
 	if c.JSON {
 		cfg.Format = display.FormatJSON

@@ -38,3 +38,21 @@ func TestListenSaysWhenItsAnswerMayBeShort(t *testing.T) {
 
 	office.Refuses(exit.BadUsage, "add --since or --until", "listen", "--require-complete")
 }
+
+func TestAReportFailsWhileAMachineIsMissing(t *testing.T) {
+	t.Parallel()
+	office, till, tillsPeer := clitest.TwoPeers(t, "till")
+	live := office.Listen()
+	till.Send("paid")
+	live.WaitFor("paid")
+	tillsPeer.End(os.Kill)
+	live.WaitFor("state=alone")
+
+	report := []string{"listen", "--since", "1h", "--until", "now"} // An hour is more than the retention.
+	j := office.Start(report...)
+	if code := j.Wait(); code != exit.Failed || j.Out.String() != "till: paid\n" || !strings.Contains(j.Errs.String(), "is unreachable") {
+		t.Errorf("exit %d, %q, %q", code, j.Out.String(), j.Errs.String())
+	}
+	office.Start(append(report, "--allow-incomplete")...).WantOutput("till: paid\n")
+	office.Refuses(exit.BadUsage, "for a read with --until", "listen", "--allow-incomplete")
+}

@@ -35,6 +35,9 @@ func (c *ListenCmd) checkWindow() (err error) {
 	if c.RequireComplete && c.Since == nil && c.Until == nil {
 		return exit.UsageError{Err: errors.New("--require-complete is for a read by time: add --since or --until")}
 	}
+	if c.AllowIncomplete && (c.Until == nil || c.RequireComplete) {
+		return exit.UsageError{Err: errors.New("--allow-incomplete is for a read with --until and without --require-complete: leave it out")}
+	}
 	begins := c.Since != nil || c.History || c.Current || c.Resume != ""
 	if c.Until != nil && !begins && c.window.Until.Before(time.Now()) {
 		return exit.UsageError{Err: errors.New("--until has passed, and the reader would begin now; add --history, --since or --resume")}

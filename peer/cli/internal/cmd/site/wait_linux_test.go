@@ -31,7 +31,7 @@ func TestABoxIsReplacedWithBothWaits(t *testing.T) {
 
 	old.End(os.Kill)
 	till.Want("1.09", "get", "price")
-	till.Want("first", "listen", "--history", "--until", "now")
+	till.Want("first", "listen", "--history", "--until", "now", "--allow-incomplete") // The office is missing.
 }
 
 func TestAWaitOutlastsARestartOfItsPeer(t *testing.T) {
