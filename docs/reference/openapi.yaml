@@ -732,6 +732,7 @@ components:
         transient: {type: integer, description: How many of them are transient}
         keyed: {type: integer, description: How many lines had an idempotency_key}
         repeated: {type: integer, description: How many of those were skipped}
+        expired: {type: integer, description: How many lines were skipped because their time to live has ended}
         ignored_ids: {type: integer, description: How many events without a key had an id that no peer has printed}
         line: {type: integer, description: "The line at which the import stopped, counted from 1"}
         error: {type: string, description: Why it stopped}
@@ -779,6 +780,7 @@ components:
         transient: {type: boolean, description: "The message is transient, and does not move the position"}
         transient_missed: {type: integer, format: int64, description: "How many transient messages before this one were lost"}
         ttl_ms: {type: integer, format: int64, description: "The remaining time to live when the peer wrote the line"}
+        expires_at: {type: string, format: date-time, description: "When the time to live ends, by this machine's clock. An import uses it"}
         stream_ms: {type: integer, format: int64, description: "The stream's age when the peer wrote the line. If you read the line T ms after the stream opened, the time to live is `ttl_ms` − (T − `stream_ms`)"}
         position: {type: string, description: Where to resume after this message}
         missed: {type: integer, format: int64, description: "How many events before this one were lost"}

@@ -17,7 +17,9 @@ const driftShare = 10_000
 func ToMessageAt(n *node.Node, m *node.Message) Message {
 	out := ToMessage(m)
 	if m.TTL > 0 {
-		out.TTLMS = sendoption.TTLMillis(n.TimeLeft(m))
+		left := n.TimeLeft(m)
+		out.TTLMS = sendoption.TTLMillis(left)
+		out.ExpiresAt = time.Now().Add(left).UTC().Truncate(time.Millisecond).Format(time.RFC3339Nano)
 	}
 	return out
 }

@@ -30,6 +30,8 @@ type Imported struct {
 	Transient int `json:"transient,omitempty"` // Transient counts the published messages that are transient.
 	Keyed     int `json:"keyed,omitempty"`     // Keyed counts the lines that had an idempotency key.
 	Repeated  int `json:"repeated,omitempty"`  // Repeated counts the keyed lines that were duplicates. Count excludes them.
+	// Expired counts the lines that were skipped, because their time to live has ended since the export.
+	Expired int `json:"expired,omitempty"`
 	// IgnoredIDs counts the lines that have an "id" field but no "idempotency_key". The import does
 	// not deduplicate by "id".
 	IgnoredIDs int    `json:"ignored_ids,omitempty"`
@@ -111,7 +113,7 @@ func (s *Server) importLines(w http.ResponseWriter, r *http.Request) {
 	drain(sent)
 	result := Imported{
 		Count: done.Count, Set: done.Set, Deleted: done.Deleted, Transient: done.Transient,
-		Keyed: done.Keyed - int(keyed), Repeated: done.Repeated, IgnoredIDs: done.IgnoredIDs,
+		Keyed: done.Keyed - int(keyed), Repeated: done.Repeated, IgnoredIDs: done.IgnoredIDs, Expired: done.Expired,
 		Warning: joinWarnings(undecoded, charsetWarning(r)),
 	}
 	switch {

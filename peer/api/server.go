@@ -115,6 +115,9 @@ type Message struct {
 	TransientMissed uint64 `json:"transient_missed,omitempty"`
 	// TTLMS is what is left of its time to live, in milliseconds; 0 if it has none.
 	TTLMS int64 `json:"ttl_ms,omitempty"`
+	// ExpiresAt is when the time to live ends, by the clock of the peer's machine. It is for a later import.
+	// A reader should use TTLMS, which does not depend on clocks.
+	ExpiresAt string `json:"expires_at,omitempty"`
 	// StreamMS is when TTLMS was measured, in milliseconds since the stream began. A [Feed] takes it out: see [Line.Expires].
 	StreamMS int64 `json:"stream_ms,omitempty"`
 	// Position is where a reader goes on that has read this message: GET /messages?after=POSITION.

@@ -68,6 +68,7 @@ type fields struct {
 	keep       bool
 	transient  bool
 	ttl        time.Duration
+	expiresAt  time.Time // when ttl ends, by the clock of the machine that exported the line; may be zero
 	key        string
 	hasID      bool
 	id         []byte // the value of "id"; a message ID if the line is the output of a peer
@@ -94,6 +95,8 @@ func (f *fields) read(s *scanner, name []byte) {
 		f.transient = s.boolean(name)
 	case "ttl_ms":
 		f.ttl = readTTL(s)
+	case "expires_at":
+		f.expiresAt = readExpiry(s)
 	case "headers":
 		f.headers = readHeaders(s)
 	case "header_list":
@@ -155,6 +158,24 @@ func readTTL(s *scanner) time.Duration {
 		s.fail(fmt.Errorf("ttl_ms: %w", err))
 	}
 	return d
+}
+
+func readExpiry(s *scanner) time.Time {
+	at, err := time.Parse(time.RFC3339Nano, string(s.text("expires_at")))
+	if s.err == nil && err != nil {
+		s.fail(errors.New("expires_at must be a time such as 2026-03-01T14:30:00Z"))
+	}
+	return at
+}
+
+// age shortens the time to live of post, the line's message, by the time since the export. It
+// reports whether none is left. A clock that is behind the exporter's cannot extend the time.
+func (f *fields) age(post *node.Post, now time.Time) (expired bool) {
+	if f.ttl == 0 || f.expiresAt.IsZero() {
+		return false
+	}
+	post.TTL = min(f.ttl, f.expiresAt.Sub(now).Truncate(time.Millisecond))
+	return post.TTL <= 0
 }
 
 func readHeaders(s *scanner) (list []node.Header) {

@@ -61,6 +61,7 @@ type Progress struct {
 	Set       int // published messages that set a value
 	Deleted   int // published messages that delete a value
 	Transient int // published messages that are transient
+	Expired   int // lines that were skipped, because their time to live has ended since the export
 
 	Keyed      int // lines with a key
 	Repeated   int // lines with a key that had already been published
@@ -71,23 +72,28 @@ type Progress struct {
 // must wait for the acknowledgements.
 func (p *Progress) Import(ctx context.Context, lines []byte, send SendAll) error {
 	most := min(bytes.Count(lines, []byte("\n"))+1, postsPerBatch)
-	b := batch{posts: make([]node.Post, 0, most), linesBefore: make([]int, 0, most)}
+	b := batch{posts: make([]node.Post, 0, most), before: make([]passed, 0, most)}
 	for len(lines) > 0 {
 		var bad error
 		lines, bad = b.parse(lines, p.Defaults, MaxKeyed-p.Keyed)
 		receipts, err := send(ctx, b.posts)
 		p.count(b.posts[:len(receipts)], receipts)
 		if err != nil {
-			p.Lines += b.linesBefore[len(receipts)]
+			p.pass(b.before[len(receipts)])
 			return err
 		}
-		p.Lines += b.lines
+		p.pass(b.passed)
 		p.IgnoredIDs += b.ignoredIDs
 		if bad != nil {
 			return &Error{bad}
 		}
 	}
 	return nil
+}
+
+func (p *Progress) pass(done passed) {
+	p.Lines += done.lines
+	p.Expired += done.expired
 }
 
 func (p *Progress) count(sent []node.Post, receipts []node.Receipt) {
@@ -113,17 +119,21 @@ func (p *Progress) count(sent []node.Post, receipts []node.Receipt) {
 	}
 }
 
+// passed counts the lines from the start of a batch up to some point.
+type passed struct{ lines, expired int }
+
 // batch holds the messages of consecutive lines.
 type batch struct {
-	posts       []node.Post
-	linesBefore []int // for each post, how many lines of the batch come before its own
-	lines       int   // the number of lines in the batch
-	ignoredIDs  int
+	posts      []node.Post
+	before     []passed // for each post, the lines of the batch that come before its own
+	passed              // all lines of the batch
+	ignoredIDs int
 }
 
 // parse clears the batch and fills it from the start of lines. It stops at an invalid line.
 func (b *batch) parse(lines []byte, defaults Defaults, keysLeft int) (rest []byte, err error) {
-	*b = batch{posts: b.posts[:0], linesBefore: b.linesBefore[:0]}
+	*b = batch{posts: b.posts[:0], before: b.before[:0]}
+	now := time.Now()
 	for ; len(lines) > 0 && len(b.posts) < postsPerBatch; b.lines++ {
 		var line []byte
 		line, lines, _ = bytes.Cut(lines, []byte("\n"))
@@ -139,6 +149,10 @@ func (b *batch) parse(lines []byte, defaults Defaults, keysLeft int) (rest []byt
 		if err != nil {
 			return nil, err
 		}
+		if f.age(&post, now) {
+			b.expired++
+			continue
+		}
 		if post.Key != "" {
 			if keysLeft--; keysLeft < 0 {
 				return nil, errTooManyKeys
@@ -148,7 +162,7 @@ func (b *batch) parse(lines []byte, defaults Defaults, keysLeft int) (rest []byt
 			b.ignoredIDs++
 		}
 		b.posts = append(b.posts, post)
-		b.linesBefore = append(b.linesBefore, b.lines)
+		b.before = append(b.before, b.passed)
 	}
 	return lines, nil
 }

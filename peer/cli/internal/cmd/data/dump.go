@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"cmp"
 	"fmt"
+	"time"
 
 	"hearsay/internal/core/segment"
 	"hearsay/internal/core/wire"
@@ -47,7 +48,7 @@ func (c *dataDumpCmd) Run(s *iostreams.Streams) error {
 	for r := range content.messages(times.Nanos()) {
 		m, key, copyOf := unpackRecord(r)
 		if c.JSON {
-			err = enc.Encode(dumpedMessage{api.ToMessage(&m), cmp.Or(key, r.Key), copyOf})
+			err = enc.Encode(dumpedMessage{exported(&m), cmp.Or(key, r.Key), copyOf})
 		} else {
 			_, err = out.Write(appendDumped(out.AvailableBuffer(), &m))
 		}
@@ -63,6 +64,17 @@ func (c *dataDumpCmd) Run(s *iostreams.Streams) error {
 	}
 	content.end()
 	return content.damage()
+}
+
+// exported returns the JSON form of m. A dump cannot know how much of a time to live is left, so it
+// has the whole time, and the end from which an import calculates the rest.
+func exported(m *node.Message) api.Message {
+	line := api.ToMessage(m)
+	if deletes := m.Kept && len(m.Text) == 0; m.TTL > 0 && !deletes {
+		line.TTLMS = m.TTL.Milliseconds()
+		line.ExpiresAt = m.Published.Add(m.TTL).UTC().Format(time.RFC3339Nano)
+	}
+	return line
 }
 
 // unpackRecord converts a record on disk to the message that subscribers get. It also returns the

@@ -33,6 +33,7 @@ func (im *importer) add(lines []byte) error {
 		im.done.Keyed += result.Keyed
 		im.done.Repeated += result.Repeated
 		im.done.IgnoredIDs += result.IgnoredIDs
+		im.done.Expired += result.Expired
 		im.done.Count += result.Count
 		im.done.Set += result.Set
 		im.done.Deleted += result.Deleted
@@ -99,6 +100,9 @@ func (im *importer) summary(repeated string) string {
 	}
 	if done.Repeated > 0 {
 		text += fmt.Sprintf(", %d skipped as %s", done.Repeated, repeated)
+	}
+	if done.Expired > 0 {
+		text += fmt.Sprintf(", %d skipped as expired", done.Expired)
 	}
 	return text
 }

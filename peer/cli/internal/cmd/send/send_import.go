@@ -30,7 +30,7 @@ func (c *Cmd) sendImport(s *iostreams.Streams, send sender, result *bytes.Buffer
 	if c.JSON {
 		outcome := api.Imported{
 			Count: im.done.Count, Set: im.done.Set, Deleted: im.done.Deleted, Transient: im.done.Transient,
-			Keyed: im.done.Keyed, Repeated: im.done.Repeated, IgnoredIDs: im.done.IgnoredIDs,
+			Keyed: im.done.Keyed, Repeated: im.done.Repeated, IgnoredIDs: im.done.IgnoredIDs, Expired: im.done.Expired,
 		}
 		if err != nil {
 			outcome.Line = im.done.Lines + 1
