@@ -156,6 +156,30 @@ paths:
         "400": {$ref: "#/components/responses/badRequest"}
         "403": {$ref: "#/components/responses/forbidden"}
         "503": {$ref: "#/components/responses/unavailable"}
+  /parts:
+    get:
+      operationId: parts
+      summary: List up to four parts of a large MQTT payload, as listen --exec fetches them
+      parameters:
+        - {name: topic, in: query, required: true, description: "The payload's topic", schema: {type: string}}
+        - {name: last, in: query, required: true, description: "The ID of the last part to list. Begin with the ID in the message's header `mqtt-parts`, and continue before the lowest `seq` until you have index 0", schema: {type: string}}
+      responses:
+        "200":
+          description: The latest parts in the log up to that one, oldest first. Those before index 0 belong to an earlier payload
+          content:
+            application/json:
+              schema:
+                type: array
+                items:
+                  type: object
+                  required: [index, seq, base64]
+                  properties:
+                    index: {type: integer, description: "The part's place in its payload, from 0"}
+                    seq: {type: integer, format: int64, description: The sequence number of the part's message}
+                    base64: {type: string, description: The part's bytes}
+        "400": {$ref: "#/components/responses/badRequest"}
+        "403": {$ref: "#/components/responses/forbidden"}
+        "503": {$ref: "#/components/responses/unavailable"}
   /ask:
     post:
       operationId: ask

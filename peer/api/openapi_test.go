@@ -182,6 +182,7 @@ func TestOpenAPIDescribesRealAnswers(t *testing.T) {
 		{"POST", "/messages", "spam", "Origin: http://elsewhere.example", 403, 0},
 		{"GET", "/values", "", "", 200, 0},
 		{"GET", "/values?topic=", "", "", 400, 0},
+		{"GET", "/parts?topic=a&last=b", "", "", 400, 0},
 		{"GET", "/subscribe?topic=a&current=true&notices=true&after=", "", "", 200, 3},
 		{"GET", "/subscribe?after=nonsense", "", "", 400, 0},
 		{"GET", "/messages?history=true", "", "", 200, 4},

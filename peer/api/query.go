@@ -30,6 +30,7 @@ var parameters = map[string][]string{
 	"/members":  {"timeout"},
 	"/presence": {"name", "watch", "keepalive", lastEventParameter},
 	"/values":   {"topic"},
+	"/parts":    {"topic", "last"},
 
 	"DELETE /members": {"name"},
 

@@ -46,8 +46,8 @@ type Command struct {
 
 // start prepares the process that runs the command for message m. The command does not run until
 // process.release is called.
-func (c *Command) start(sh *shell, m *api.Message, attempt int, traceparent string, stdout, stderr io.Writer) (*process, error) {
-	input, closeInput, err := openPayload(m.Payload())
+func (c *Command) start(sh *shell, m *api.Message, payload []byte, attempt int, traceparent string, stdout, stderr io.Writer) (*process, error) {
+	input, closeInput, err := openPayload(payload)
 	if err != nil {
 		return nil, fmt.Errorf("the payload cannot be put into a pipe or a temporary file; set TMPDIR to a writable folder: %w", err)
 	}

@@ -43,7 +43,11 @@ func (h *handler) giveUp(ctx context.Context, m *api.Message, cause error, log *
 			log = log.With("cut_for_lack_of_room", cut)
 		}
 	}
-	log.Error("the message is discarded, and processing continues with the next one; " + h.remedy(m, published, isLetter))
+	remedy := h.remedy(m, published, isLetter)
+	if errors.Is(cause, errNoPayload) {
+		remedy = "have its publisher send it again"
+	}
+	log.Error("the message is discarded, and processing continues with the next one; " + remedy)
 	return nil
 }
 

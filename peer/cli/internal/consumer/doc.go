@@ -13,6 +13,7 @@
 //	deadletter.go   discards a message and publishes its dead letter
 //	attempts.go     attempt counts, stored in FILE.attempts
 //	command.go      one attempt's process and timeout; payload.go and environment.go supply its input
+//	large_payload.go fetches the parts of a large MQTT payload, or discards its message
 //	guard_unix.go   a watchdog that kills the command if the reader dies; family_linux.go finds the command's descendants
 //	stderr.go       forwards the command's standard error, and remembers its last line
 //	reply.go        --reply: sends the command's output as the reply to a request

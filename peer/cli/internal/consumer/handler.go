@@ -107,8 +107,15 @@ func (h *handler) handle(ctx context.Context, m *api.Message) (outcome, error) {
 		}
 		log.Warn("the reader died while the command ran, so it runs again; --max-attempts discards a message that kills the reader", "attempt", last.count)
 	}
+	payload, lost, err := h.fetchPayload(ctx, m)
+	if err != nil {
+		return skipped, err
+	}
+	if lost != nil {
+		return h.discardUnread(ctx, m, lost, log)
+	}
 	for pause := retryFirst; ; pause = min(2*pause, retryLongest) {
-		failure, err := h.attempt(ctx, m, log)
+		failure, err := h.attempt(ctx, m, payload, log)
 		if errors.Is(err, errExpired) {
 			h.expiry.count(m, h.log)
 			return skipped, nil
@@ -207,7 +214,7 @@ func (h *handler) isLast(attempt int) bool {
 type startError struct{ error }
 
 // attempt runs the command once. The result failure is the command's own error. Any err except errExpired ends the reader.
-func (h *handler) attempt(ctx context.Context, m *api.Message, log *slog.Logger) (failure, err error) {
+func (h *handler) attempt(ctx context.Context, m *api.Message, payload []byte, log *slog.Logger) (failure, err error) {
 	h.errorLine = ""
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
@@ -233,7 +240,7 @@ func (h *handler) attempt(ctx context.Context, m *api.Message, log *slog.Logger)
 	defer finishStderr()
 	stdout, answer := h.command.stdoutFor(m)
 	span := h.command.beginSpan(m, t.count)
-	p, err := h.command.start(&h.shell, m, t.count, span.traceparent(), stdout, stderr.input)
+	p, err := h.command.start(&h.shell, m, payload, t.count, span.traceparent(), stdout, stderr.input)
 	if err != nil {
 		return h.notStarted(ctx, m, err, log), nil
 	}

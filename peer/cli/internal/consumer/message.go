@@ -84,7 +84,6 @@ func (c *Consumer) handle(ctx context.Context, m *api.Message) (outcome, error) 
 		if err := c.values.begin(m); err != nil {
 			return skipped, err
 		}
-		c.warnOfParts(m)
 		return c.handler.handle(ctx, m)
 	}
 	// Skip the check for a value from the initial snapshot (m.Current). The snapshot is fresh, and
@@ -106,7 +105,7 @@ func (c *Consumer) handle(ctx context.Context, m *api.Message) (outcome, error) 
 // warnOfParts warns if m is only a placeholder for a large MQTT payload.
 func (c *Consumer) warnOfParts(m *api.Message) {
 	if parts.ManifestIn(m.AllHeaders()).Count > 0 {
-		c.cfg.Log.Warn("the message has a line that names the size in place of its large MQTT payload; read that with an MQTT client, or with `get --raw` if it is a kept value",
+		c.cfg.Log.Warn("the message has a line that names the size in place of its large MQTT payload; read that with --exec, with an MQTT client, or with `get --raw` if it is a kept value",
 			"topic", m.Topic, "id", m.ID)
 	}
 }

@@ -46,7 +46,7 @@ func (c *GetCmd) Run(s *iostreams.Streams) error {
 	case c.Raw && len(values) > 1:
 		return fmt.Errorf("--raw prints one value, and %d match: name one topic", len(values))
 	case c.Raw:
-		payload, err := wholePayload(client, &values[0])
+		payload, err := client.WholePayload(context.Background(), &values[0])
 		if err != nil {
 			return err
 		}

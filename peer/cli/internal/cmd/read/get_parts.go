@@ -1,34 +1,10 @@
 package read
 
 import (
-	"context"
-	"fmt"
-
 	"hearsay/peer/api"
 	"hearsay/peer/cli/internal/iostreams"
 	"hearsay/peer/internal/format/parts"
 )
-
-// wholePayload returns a value's payload. It reassembles a large MQTT payload that was stored in parts.
-func wholePayload(client *api.Client, value *api.Message) ([]byte, error) {
-	f := parts.ManifestIn(value.AllHeaders())
-	if f.Count == 0 {
-		return value.Payload(), nil
-	}
-	snapshot, err := client.Snapshot(context.Background(), parts.Of(value.Topic)+"+")
-	if err != nil {
-		return nil, err
-	}
-	texts := map[int][]byte{}
-	for _, part := range snapshot.Values {
-		texts[parts.Index(part.Topic)] = part.Payload()
-	}
-	payload, whole := f.Join(texts)
-	if !whole {
-		return nil, fmt.Errorf("%q has a large MQTT payload, and parts of it are missing or being replaced: try again, or publish it again", value.Topic)
-	}
-	return payload, nil
-}
 
 // warnOfMissingParts warns if the output of `get --json` is incomplete as a backup. A large MQTT
 // payload is stored in parts on separate topics, and its own topic has only a placeholder. If the
