@@ -28,6 +28,9 @@
 // power cut. The next run hashes the output lines that follow the checkpoint, and [Store.PrintedBefore] recognizes them. If the
 // position cannot be stored, printing continues.
 //
+// [Pipe] prints to a pipe, and passes a position to another store when the lines before it have been read. If the process is
+// killed, the lines that were read since the last check are printed again.
+//
 // [None] only prints, and stores no position.
 //
 // # How a run starts

@@ -42,6 +42,7 @@ type Config struct {
 	AllowAlone      bool // a peer without a neighbor causes neither an error nor a warning
 
 	Store   bookmark.Store                            // prints the lines and stores the position
+	Pipe    *bookmark.Pipe                            // the same object as Store if that prints to a pipe; otherwise nil
 	Format  func(lines *bytes.Buffer, m *api.Message) // appends the line of a message
 	Command *Command                                  // runs for each message in place of Format; may be nil
 	Log     *slog.Logger
@@ -154,7 +155,7 @@ func (c *Consumer) Run(ctx context.Context) error {
 		err = c.follow(ctx, feed)
 		ended := errors.Is(err, errCounted)
 		if err == nil || ended {
-			err = c.commit()
+			err = c.commit(ctx)
 		}
 		feed.Close()
 		c.reporter.close()
@@ -227,8 +228,8 @@ func (c *Consumer) open(ctx context.Context) (*api.Feed, error) {
 
 // live handles the "live" notice, with which the peer marks the end of its snapshot of kept values.
 // It commits the position, checks the snapshot, and records that the snapshot is complete.
-func (c *Consumer) live(notice *api.Line) error {
-	if err := c.commit(); err != nil {
+func (c *Consumer) live(ctx context.Context, notice *api.Line) error {
+	if err := c.commit(ctx); err != nil {
 		return err
 	}
 	if err := c.audit.end(notice); err != nil {
@@ -244,7 +245,7 @@ func (c *Consumer) follow(ctx context.Context, feed *api.Feed) error {
 	var line api.Line // It is declared here so that it is allocated only once.
 	for ctx.Err() == nil {
 		if !c.ready(feed) || c.lines.Len() >= cmp.Or(c.cfg.BatchBytes, bookmark.BatchBytes) {
-			if err := c.commit(); err != nil {
+			if err := c.commit(ctx); err != nil {
 				return err
 			}
 		}
@@ -277,7 +278,7 @@ func (c *Consumer) follow(ctx context.Context, feed *api.Feed) error {
 			c.expiry.at = line.Expires
 			err = c.take(ctx, &line.Message)
 		case line.Live:
-			err = c.live(&line)
+			err = c.live(ctx, &line)
 		case line.Missed > 0 || line.Gap:
 			c.warnOfLoss(&line.Message)
 			c.whole.noteLoss(line.Missed)
@@ -285,7 +286,7 @@ func (c *Consumer) follow(ctx context.Context, feed *api.Feed) error {
 				return errCounted
 			}
 			if c.values.current && (!c.options.Current || c.options.CatchUp) { // the lost messages may include updates of values
-				if err := c.commit(); err != nil {
+				if err := c.commit(ctx); err != nil {
 					return err
 				}
 				return c.values.requestSnapshot()

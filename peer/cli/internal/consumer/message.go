@@ -31,11 +31,14 @@ func (c *Consumer) take(ctx context.Context, m *api.Message) error {
 			c.left--
 		}
 	}
+	if c.cfg.Pipe != nil && result == handled && !m.Transient {
+		c.cfg.Pipe.Mark(c.lines.Len(), c.Position())
+	}
 	if c.handler == nil {
 		return nil
 	}
 	if result != skipped {
-		if err := c.commit(); err != nil {
+		if err := c.commit(ctx); err != nil {
 			return err
 		}
 	}
@@ -78,7 +81,7 @@ func (c *Consumer) handle(ctx context.Context, m *api.Message) (outcome, error) 
 		if m.Topic != "" && m.Topic == c.cfg.Command.DeadLetter {
 			return skipped, nil
 		}
-		if err := c.commit(); err != nil {
+		if err := c.commit(ctx); err != nil {
 			return skipped, err
 		}
 		if err := c.values.begin(m); err != nil {

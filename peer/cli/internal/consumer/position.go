@@ -2,6 +2,7 @@ package consumer
 
 import (
 	"cmp"
+	"context"
 
 	"hearsay/internal/core/log/journal"
 	"hearsay/peer/api"
@@ -39,7 +40,7 @@ func (c *Consumer) settle() {
 }
 
 // commit prints the buffered lines and saves the position after them.
-func (c *Consumer) commit() (err error) {
+func (c *Consumer) commit(ctx context.Context) (err error) {
 	c.settle()
 	if !c.unsaved && c.lines.Len() > 0 { // all buffered lines belong to transient messages
 		if err := c.cfg.Store.Show(c.lines.Bytes()); err != nil {
@@ -58,5 +59,17 @@ func (c *Consumer) commit() (err error) {
 	c.lines.Reset()
 	c.unsaved = false
 	c.saved = c.Position()
+	if err := c.awaitPipe(ctx); err != nil {
+		return err
+	}
 	return cmp.Or(c.reporter.committed(c.saved), c.values.save())
+}
+
+// awaitPipe waits until the printed lines have left the pipe, if their progress is about to be
+// recorded outside the store. The next run would otherwise skip the values among them.
+func (c *Consumer) awaitPipe(ctx context.Context) error {
+	if c.cfg.Pipe == nil || len(c.values.unsaved) == 0 {
+		return nil
+	}
+	return c.cfg.Pipe.Drain(ctx, 0)
 }

@@ -2,6 +2,7 @@ package read
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -141,7 +142,7 @@ func (c *ListenCmd) Run(k *kong.Context, s *iostreams.Streams) error {
 		defer traces.Shutdown(tel, log)
 		tracer = tel
 	}
-	r, err := c.newConsumer(drained, s, log, tracer)
+	r, pipe, err := c.newConsumer(drained, s, log, tracer)
 	if err != nil {
 		return resume.WithoutVariable(err)
 	}
@@ -157,6 +158,13 @@ func (c *ListenCmd) Run(k *kong.Context, s *iostreams.Streams) error {
 	case err = <-done:
 	case <-interrupted.Done():
 		err = c.waitForLast(interrupted, done)
+	}
+	if pipe != nil {
+		caught, unsaved := leavePipe(pipe, errors.Is(context.Cause(interrupted), errStopped), log)
+		if err == nil && caught != nil && c.hasGoal() {
+			err = exit.SignalError{Signal: caught, Err: errStopped}
+		}
+		err = cmp.Or(unsaved, err)
 	}
 	if _, short := errors.AsType[tooFewError](err); short && !c.AllowAlone {
 		if client, absent := c.Client(); absent == nil {
@@ -178,21 +186,23 @@ func (c *ListenCmd) outcome(ctx, interrupted context.Context, r *consumer.Consum
 		return tooFewError{fmt.Errorf("%d of %d messages within --timeout %v", *c.Count-r.Left(), *c.Count, *c.Timeout)}
 	case timedOut && c.Until != nil:
 		return fmt.Errorf("--until was not reached within --timeout %v; allow more time", *c.Timeout)
-	case stopped || iostreams.IsBrokenPipe(err):
+	case stopped || iostreams.IsBrokenPipe(err) || errors.Is(err, io.ErrClosedPipe):
 		return c.stoppedEarly(interrupted)
 	}
 	return err
 }
 
+// hasGoal reports whether the read is meant to end by itself.
+func (c *ListenCmd) hasGoal() bool { return c.Count != nil || c.Until != nil }
+
 // stoppedEarly returns the command's error after a signal, after its output was closed, or if its
 // output was blocked at --timeout. A script must not take an unfinished wait for a finished one.
 func (c *ListenCmd) stoppedEarly(interrupted context.Context) error {
-	hasGoal := c.Count != nil || c.Until != nil
 	cause := context.Cause(interrupted)
 	switch {
-	case hasGoal && errors.Is(cause, errStopped):
+	case c.hasGoal() && errors.Is(cause, errStopped):
 		return cause
-	case hasGoal && errors.Is(cause, errTimedOut):
+	case c.hasGoal() && errors.Is(cause, errTimedOut):
 		return fmt.Errorf("--count or --until was not reached within --timeout %v, because standard output is not being read", *c.Timeout)
 	case c.RequireComplete && c.Until != nil:
 		return errors.New("the read was stopped before --until, so it is incomplete; run it again")
@@ -242,7 +252,7 @@ func (c *ListenCmd) drain(ctx context.Context, signals <-chan os.Signal, log *sl
 }
 
 // newConsumer builds the consumer and loads its start position. A running command is stopped when drained ends.
-func (c *ListenCmd) newConsumer(drained context.Context, s *iostreams.Streams, log *slog.Logger, tracer consumer.Tracer) (*consumer.Consumer, error) {
+func (c *ListenCmd) newConsumer(drained context.Context, s *iostreams.Streams, log *slog.Logger, tracer consumer.Tracer) (*consumer.Consumer, *bookmark.Pipe, error) {
 	cfg := consumer.Config{
 		Locator: &target.Locator{Asked: c.Peer},
 		Wait:    c.Wait,
@@ -277,9 +287,13 @@ func (c *ListenCmd) newConsumer(drained context.Context, s *iostreams.Streams, l
 		}
 		out = io.Discard
 	}
+	piped := c.Resume != "" && bookmark.IsPipe(out)
+	if piped {
+		out = io.Discard
+	}
 	file, err := resume.Open(c.Resume, out)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	cfg.BatchBytes = bookmark.BatchBytesFor(out)
 	cfg.Store = bookmark.None(out)
@@ -290,8 +304,12 @@ func (c *ListenCmd) newConsumer(drained context.Context, s *iostreams.Streams, l
 		}
 		cfg.Store = file
 	}
+	if piped {
+		cfg.Pipe = bookmark.NewPipe(s.Out, cfg.Store)
+		cfg.Store = cfg.Pipe
+	}
 	reader, err := consumer.New(cfg)
-	return reader, resume.Error(err)
+	return reader, cfg.Pipe, resume.Error(err)
 }
 
 func formatText(lines *bytes.Buffer, m *api.Message) {

@@ -1,0 +1,179 @@
+package bookmark
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"sync"
+	"time"
+
+	"hearsay/peer/internal/sys/pipe"
+)
+
+const (
+	// checkEvery is how often the position is saved while lines wait in the pipe. A kill repeats the
+	// lines that were read in that time.
+	checkEvery = 100 * time.Millisecond
+	// firstDrainPause is the first pause of Drain, which doubles up to checkEvery. A fast reader
+	// empties the pipe in about that time.
+	firstDrainPause = 20 * time.Microsecond
+)
+
+// ErrStalled is the error of [Pipe.Drain] if the pipe's reader has stopped reading.
+var ErrStalled = errors.New("the pipe is not being read")
+
+// Pipe is a [Store] that prints to a pipe. It saves a position only when the lines before it have
+// left the pipe, because the unread ones are lost when both ends exit.
+//
+// The bytes of another writer count as unread lines. That delays the position, and loses nothing.
+type Pipe struct {
+	Store // saves the positions, and prints nothing
+	out   io.Writer
+	noted []milestone // from Mark, with offsets in the lines of the next Print
+
+	mu       sync.Mutex // guards Store and the fields below
+	written  int64      // the number of bytes that were written to out
+	writing  bool
+	waiting  []milestone // not saved yet, oldest first; the pipe's capacity bounds their number
+	timer    *time.Timer // nil unless a check is scheduled
+	err      error       // the first error of Store
+	finished bool
+}
+
+// A milestone is a position, and the offset in the output up to which it covers the lines.
+type milestone struct {
+	end      int64
+	position string
+	printed  bool // a line precedes it, and not only skipped messages
+}
+
+// IsPipe reports whether out is a pipe, on a system that can tell how much of it is unread.
+func IsPipe(out io.Writer) bool {
+	_, _, ok := pipe.Unread(out)
+	return ok
+}
+
+// NewPipe returns a store that prints to out. positions must have [io.Discard] as its output.
+func NewPipe(out io.Writer, positions Store) *Pipe { return &Pipe{Store: positions, out: out} }
+
+// Mark notes the position that follows the first size bytes of the next Print.
+func (p *Pipe) Mark(size int, position string) {
+	p.noted = append(p.noted, milestone{end: int64(size), position: position, printed: true})
+}
+
+// Print implements [Store].
+func (p *Pipe) Print(lines []byte, behind Cursor) error {
+	p.Mark(len(lines), behind.Position())
+	return p.Show(lines)
+}
+
+// Pass implements [Store].
+func (p *Pipe) Pass(behind Cursor) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.enqueue(milestone{end: p.written, position: behind.Position()})
+	return p.save()
+}
+
+// Show implements [Store].
+func (p *Pipe) Show(lines []byte) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, next := range p.noted {
+		next.end += p.written
+		p.enqueue(next)
+	}
+	p.noted = p.noted[:0]
+	p.writing = true
+	p.mu.Unlock() // The write blocks while the pipe is full.
+	size, err := p.out.Write(lines)
+	p.mu.Lock()
+	p.writing = false
+	p.written += int64(size)
+	if err != nil {
+		return fmt.Errorf("standard output: %w", err)
+	}
+	return p.save()
+}
+
+func (p *Pipe) enqueue(next milestone) {
+	if last := len(p.waiting) - 1; last >= 0 && p.waiting[last].end == next.end {
+		next.printed = next.printed || p.waiting[last].printed
+		p.waiting = p.waiting[:last]
+	}
+	p.waiting = append(p.waiting, next)
+}
+
+// save stores the latest position whose lines have been read, and schedules a check for the others.
+func (p *Pipe) save() error {
+	unread, _, ok := pipe.Unread(p.out)
+	if p.finished || p.err != nil || !ok {
+		return p.err
+	}
+	var due milestone
+	for len(p.waiting) > 0 && p.waiting[0].end <= max(0, p.written-int64(unread)) {
+		due.position = p.waiting[0].position
+		due.printed = due.printed || p.waiting[0].printed
+		p.waiting = p.waiting[1:]
+	}
+	if due.printed {
+		p.err = p.Store.Print(nil, storedPosition(due.position))
+	} else if due.position != "" {
+		p.err = p.Store.Pass(storedPosition(due.position))
+	}
+	if len(p.waiting) > 0 && p.timer == nil {
+		p.timer = time.AfterFunc(checkEvery, p.check)
+	}
+	return p.err
+}
+
+func (p *Pipe) check() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.timer = nil
+	_ = p.save() // The next call returns the error.
+}
+
+// Drain waits until the pipe is empty. It fails with [io.ErrClosedPipe] if the reader leaves lines
+// behind, and with [ErrStalled] if it reads nothing for the time stall. Zero means no such limit.
+func (p *Pipe) Drain(ctx context.Context, stall time.Duration) error {
+	var before int
+	changed := time.Now()
+	for pause := firstDrainPause; ; pause = min(2*pause, checkEvery) {
+		p.mu.Lock()
+		unread, closed, _ := pipe.Unread(p.out)
+		empty := !p.writing && (unread == 0 || p.written == 0)
+		p.mu.Unlock()
+		switch {
+		case empty:
+			return nil
+		case closed:
+			return io.ErrClosedPipe
+		case unread != before:
+			before = unread
+			changed = time.Now()
+		case stall > 0 && time.Since(changed) > stall:
+			return ErrStalled
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(pause):
+		}
+	}
+}
+
+// Close does nothing, because the position still advances until [Pipe.Finish].
+func (*Pipe) Close() {}
+
+// Finish saves the position behind the lines that have been read, and closes the store. It may be
+// called while a Print is blocked.
+func (p *Pipe) Finish() error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	err := p.save()
+	p.finished = true
+	p.Store.Close()
+	return err
+}

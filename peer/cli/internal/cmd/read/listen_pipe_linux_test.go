@@ -1,0 +1,86 @@
+package read
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"hearsay/peer/cli/internal/clitest"
+	"hearsay/peer/cli/internal/exit"
+)
+
+// orderLines returns what listen prints for the orders in [from, to).
+func orderLines(from, to int) string {
+	var lines strings.Builder
+	for i := from; i < to; i++ {
+		fmt.Fprintf(&lines, "ann [order/%04d]: x\n", i)
+	}
+	return lines.String()
+}
+
+// shellWithOrders returns the shell of a peer that has count orders, each as a kept value.
+func shellWithOrders(t *testing.T, count int) clitest.Shell {
+	t.Helper()
+	sh := clitest.NewShell(t)
+	sh.StartPeer("ann")
+	var lines strings.Builder
+	for i := range count {
+		fmt.Fprintf(&lines, `{"topic":"order/%04d","text":"x","keep":true}`+"\n", i)
+	}
+	sh.Imports(lines.String(), fmt.Sprint(count, " set"))
+	return sh
+}
+
+// listenIntoPipe starts a reader, and reads exactly the first lines from its pipe.
+func listenIntoPipe(t *testing.T, sh clitest.Shell, first string, args ...string) (*clitest.Job, *os.File) {
+	t.Helper()
+	reading, writing, err := os.Pipe()
+	clitest.Must(t, err)
+	t.Cleanup(func() { _ = reading.Close() })
+	j := sh.Prepare(args...)
+	j.Cmd.Stdout = writing
+	j.Start()
+	clitest.Must(t, writing.Close())
+	got := make([]byte, len(first))
+	if _, err := io.ReadFull(reading, got); err != nil || string(got) != first {
+		t.Fatalf("the pipe begins with %q, %v: %s", got, err, j.Errs.String())
+	}
+	return j, reading
+}
+
+func TestThePositionPassesOnlyLinesThatHaveLeftThePipe(t *testing.T) {
+	t.Parallel()
+	const orders = 5000 // They are more than a pipe holds.
+	sh := shellWithOrders(t, orders)
+	listen := []string{"listen", "order/#", "--history", "--resume", filepath.Join(t.TempDir(), "position")}
+
+	j, reading := listenIntoPipe(t, sh, orderLines(0, 20)+"ann", listen...)
+	clitest.Must(t, reading.Close())
+	if code := j.Wait(); code != exit.OK {
+		t.Errorf("with a closed pipe it exits with %d", code)
+	}
+	j, _ = listenIntoPipe(t, sh, orderLines(20, 30), listen...)
+	if code := j.End(syscall.SIGTERM); code != exit.OK || !strings.Contains(j.Errs.String(), "still unread") {
+		t.Errorf("with a stalled pipe it exits with %d: %s", code, j.Errs.String())
+	}
+	j, reading = listenIntoPipe(t, sh, orderLines(30, 40), append(listen, "--count", "100")...)
+	rest, err := io.ReadAll(reading)
+	if code := j.Wait(); code != exit.OK || err != nil || string(rest) != orderLines(40, 130) {
+		t.Errorf("with a count it exits with %d, after %q, %v", code, rest, err)
+	}
+	sh.Start(append(listen, "--until", "now")...).WantOutput(orderLines(130, orders))
+}
+
+func TestValuesThatStayInThePipeArePrintedAgain(t *testing.T) {
+	t.Parallel()
+	sh := shellWithOrders(t, 10)
+	listen := []string{"listen", "order/#", "--current", "--resume", filepath.Join(t.TempDir(), "position")}
+	j, reading := listenIntoPipe(t, sh, "ann", listen...)
+	clitest.Must(t, reading.Close())
+	j.Wait()
+	sh.Start(append(listen, "--until", "now")...).WantOutput(orderLines(0, 10))
+}
