@@ -10,6 +10,7 @@ from urllib.parse import urlencode
 db = sqlite3.connect("sales.db")
 db.executescript("""
     CREATE TABLE IF NOT EXISTS sales (id TEXT PRIMARY KEY, machine TEXT, time TEXT, body TEXT);
+    CREATE TABLE IF NOT EXISTS conflicts (id TEXT, machine TEXT, time TEXT, body TEXT, UNIQUE (id, body));
     CREATE TABLE IF NOT EXISTS reader (one INTEGER PRIMARY KEY, position TEXT);
 """)
 query = {"topic": "sales/#", "name": "sales", "notices": "true", "keepalive": "true"}
@@ -37,11 +38,14 @@ for line in stream:
     event = json.loads(line)
     if event.get("missed") or event.get("gap"):
         print("sales may be missing:", event.get("missed", "an unknown number"), file=sys.stderr)
+    conflict = False
     try:
         with db:  # one transaction: the sale and the position, or neither
             if "text" in event:
                 row = (event.get("key", event["id"]), event["name"], event["time"], event["text"])
                 db.execute("INSERT OR IGNORE INTO sales VALUES (?, ?, ?, ?)", row)
+                if db.execute("SELECT body FROM sales WHERE id = ?", row[:1]).fetchone() != row[3:]:
+                    conflict = db.execute("INSERT OR IGNORE INTO conflicts VALUES (?, ?, ?, ?)", row).rowcount
             if "position" in event:
                 db.execute("REPLACE INTO reader VALUES (1, ?)", (event["position"],))
     except Exception as error:
@@ -50,4 +54,8 @@ for line in stream:
     if "id" in event:
         done.update(messages=done["messages"] + 1, position=event.get("position"))
         request("POST", "/handled", json.dumps(done))
+    if conflict:
+        error = f"given up: another sale has the key {row[0]!r}, so this one is in the table conflicts"
+        print(error, file=sys.stderr)
+        request("POST", "/handled", json.dumps({**done, "error": error}))
 sys.exit("the peer has ended the stream")
