@@ -79,6 +79,7 @@ func measure(t *testing.T, w workload) uint64 {
 		}
 		if w.saves {
 			config.Data = filepath.Join(data, config.Name)
+			config.SyncEvery = time.Second // Only a workload that asks for copies waits for the disk.
 		}
 		peers[i] = must(node.Start(config))
 		defer func() { check(peers[i].Close()) }()

@@ -13,6 +13,7 @@ import (
 	"flag"
 	"fmt"
 	"log"
+	"log/slog"
 	"path/filepath"
 	"reflect"
 	"runtime"
@@ -81,7 +82,7 @@ func measure(data string, topics []string) error {
 }
 
 func start(name, data string, join ...string) (*node.Node, error) {
-	config := node.Config{Name: name, Listen: "127.0.0.1:0", NoMulticast: true, Join: join}
+	config := node.Config{Name: name, Listen: "127.0.0.1:0", NoMulticast: true, Join: join, Log: slog.New(slog.DiscardHandler)}
 	// Enable huge pages, as the peer program does. Use reflection, because this file is also built against releases that lack
 	// the field. Those releases always use huge pages.
 	if field := reflect.ValueOf(&config).Elem().FieldByName("HugePages"); field.IsValid() {
@@ -89,6 +90,10 @@ func start(name, data string, join ...string) (*node.Node, error) {
 	}
 	if data != "" {
 		config.Data = filepath.Join(data, name)
+		// With SyncEvery, Publish does not wait for the disk. Nor does it in the releases that lack the field.
+		if field := reflect.ValueOf(&config).Elem().FieldByName("SyncEvery"); field.IsValid() {
+			field.SetInt(int64(time.Second))
+		}
 	}
 	return node.Start(config)
 }

@@ -17,7 +17,7 @@ import (
 func TestAMessageIsSavedAlthoughEarlierOnesAreLost(t *testing.T) {
 	nightly.Long(t)
 	folder := filepath.Join(t.TempDir(), "data")
-	n, err := node.Start(node.Config{Data: folder, RetainBytes: node.MinRetainBytes, Listen: nodetest.Addr(t), NoMulticast: true})
+	n, err := node.Start(node.Config{Data: folder, SyncEvery: time.Second, RetainBytes: node.MinRetainBytes, Listen: nodetest.Addr(t), NoMulticast: true})
 	if err != nil {
 		t.Fatal(err)
 	}

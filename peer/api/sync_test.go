@@ -53,7 +53,7 @@ func TestEveryRouteAcknowledgesItsMessageAlthoughEarlierOnesAreLost(t *testing.T
 	nightly.Long(t)
 	t.Parallel()
 	folder := filepath.Join(t.TempDir(), "data")
-	n, s := serveNode(t, node.Config{Data: folder, RetainBytes: node.MinRetainBytes})
+	n, s := serveNode(t, node.Config{Data: folder, SyncEvery: time.Second, RetainBytes: node.MinRetainBytes})
 	send(t, NewClient(s.Addr()), node.Post{Text: []byte("first")})
 	must(t, os.RemoveAll(folder))
 	for range 3000 {

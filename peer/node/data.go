@@ -13,7 +13,8 @@ import (
 
 var (
 	// ErrNotSaved means that a message is not known to be on disk. It is wrapped with the cause. If Sync or SyncMessages
-	// returns it, the message may still be delivered. If Send or PublishOnce returns it, the message was not accepted.
+	// returns it, the message may still be delivered. If Send or PublishOnce returns it without a receipt, the message
+	// was not accepted.
 	ErrNotSaved = sending.ErrNotSaved
 
 	errNoData = errors.New("this node saves nothing: give it a folder in Config.Data")

@@ -37,6 +37,7 @@ func newMachine(t *testing.T) *machine {
 
 func (m *machine) configure(_ int, c *Config) {
 	c.Data = m.dir
+	c.SyncEvery = time.Second // As in the command, a sender waits for the disk only if it asks to.
 	c.Log = slog.New(slog.NewTextHandler(m, nil))
 	c.wrapDisk = func(d segment.Disk) segment.Disk {
 		m.Disk = d

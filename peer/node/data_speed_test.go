@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -24,6 +25,8 @@ import (
 func startOnLoopback(b *testing.B, cfg node.Config) *node.Node {
 	cfg.Listen = "127.0.0.1:0"
 	cfg.NoMulticast = true
+	cfg.SyncEvery = time.Second // As in the command, a sender waits for the disk only if it asks to.
+	cfg.Log = slog.New(slog.DiscardHandler)
 	n, err := node.Start(cfg)
 	if err != nil {
 		b.Fatal(err)

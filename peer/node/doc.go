@@ -1,6 +1,6 @@
 // Package node runs one peer of a mesh inside a Go program. Start a node, read with [Node.Listen], and publish with [Node.Send]:
 //
-//	n, err := node.Start(node.Config{Name: "billing", Data: "billing-data", Copies: 1})
+//	n, err := node.Start(node.Config{Name: "billing", Data: "billing-data"})
 //	if err != nil { … }
 //	defer n.Close()
 //
@@ -17,9 +17,9 @@
 //
 // # Publishing
 //
-// Use [Node.Send], which takes all options in a [Post]. Unless you set Post.Copies or Config.Copies, Send returns before the
-// message is on a disk or at another peer. With Config.Data and Copies: 1, the message is
-// acknowledged when Send returns nil, and survives a power cut. The other methods cover special cases:
+// Use [Node.Send], which takes all options in a [Post]. With Config.Data, the message is on disk when Send returns nil, and
+// survives a power cut. Without Config.Data, Send returns before another peer has the message, unless Copies asks for that.
+// The other methods cover special cases:
 //
 //   - [Node.SendAll] sends several posts, and waits for their copies together.
 //   - [Node.Publish] and [Node.PublishAll] send texts without a topic, a little faster.

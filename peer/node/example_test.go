@@ -12,7 +12,7 @@ import (
 )
 
 // pair starts two nodes on this machine's loopback, as tests do: no multicast, and an address to join. In production
-// node.Config{Name: "billing", Data: "billing-data", Copies: 1} is enough.
+// node.Config{Name: "billing", Data: "billing-data"} is enough.
 func pair() (ann, bob *node.Node) {
 	ann, err := node.Start(node.Config{Name: "ann", Listen: "127.0.0.1:0", NoMulticast: true})
 	if err != nil {
@@ -51,14 +51,14 @@ func Example() {
 	// Output: ann on orders/new: 2 milk
 }
 
-// With Data and Copies, a message is acknowledged when Send returns: it survives a power cut.
+// With Data, a message is acknowledged when Send returns: it survives a power cut.
 func ExampleConfig_acknowledged() {
 	folder, err := os.MkdirTemp("", "till")
 	if err != nil {
 		log.Fatal(err)
 	}
 	defer os.RemoveAll(folder)
-	till, err := node.Start(node.Config{Name: "till", Data: folder, Copies: 1, Listen: "127.0.0.1:0", NoMulticast: true})
+	till, err := node.Start(node.Config{Name: "till", Data: folder, Listen: "127.0.0.1:0", NoMulticast: true})
 	if err != nil {
 		log.Fatal(err)
 	}

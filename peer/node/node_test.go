@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"net/netip"
 	"slices"
 	"testing"
@@ -40,7 +41,7 @@ func newLAN(t *testing.T, seed uint64, count int, edit func(i int, c *Config)) *
 func (l *lan) start(i int, seed uint64, edit func(i int, c *Config)) *testNode {
 	l.t.Helper()
 	h := l.net.host(byte(i))
-	c := Config{Name: fmt.Sprintf("peer-%d", i), Network: h, Seed: seed*1000 + uint64(i)}
+	c := Config{Name: fmt.Sprintf("peer-%d", i), Network: h, Seed: seed*1000 + uint64(i), Log: slog.New(slog.DiscardHandler)}
 	if edit != nil {
 		edit(i, &c)
 	}

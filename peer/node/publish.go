@@ -75,10 +75,10 @@ func (r *Receipt) TraceID() string {
 	return wire.MessageContext(r.Origin, r.Seq, r.parent).Trace.String()
 }
 
-// Publish sends text to every peer. It returns as soon as the message is numbered and kept, and waits only while
-// more is on its way than other peers can take. An error means that the message was not accepted: ErrTooLong,
-// ErrClosed, or the context's. The span in ctx, if there is one, becomes the parent of the message's. Publish
-// copies text, so the caller may use it again at once. With Config.Copies it then waits as [Node.Send] does.
+// Publish sends text to every peer. It waits while more is on its way than other peers can take. With Config.Data or
+// Config.Copies, it then waits for the acknowledgement as [Node.Send] does. An error without a receipt means that the
+// message was not accepted: ErrTooLong, ErrClosed, or the context's. The span in ctx, if there is one, becomes the
+// parent of the message's. Publish copies text, so the caller may use it again at once.
 func (n *Node) Publish(ctx context.Context, text []byte) (receipt Receipt, err error) {
 	if len(text) > wire.MaxBody {
 		return Receipt{}, fmt.Errorf("%w: %d bytes, the limit is %d", ErrTooLong, len(text), wire.MaxBody)

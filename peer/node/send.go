@@ -70,7 +70,8 @@ type Post struct {
 	// With [Unsynced], it is enough that this node has it in memory. With 1, it must be on this node's disk.
 	// With 2 or 3, that many peers must have it. Send waits for the acknowledgement by calling [Node.Await].
 	//
-	// Zero selects Config.Copies. If that is also zero, Send does not wait, and Await waits for one copy.
+	// Zero selects Config.Copies, which is 1 by default with Config.Data. If that is also zero, Send does not wait, and
+	// Await waits for one copy.
 	Copies int
 	// Async makes Send return without waiting until the message is on disk or replicated.
 	// The caller can later pass one or many receipts to Await.
@@ -98,8 +99,9 @@ func (p *Post) CheckKey() error { return (*outbox.Post)(p).CheckKey() }
 // A kept value always replaces the value that this node knows, regardless of clock differences. So a node that has just started
 // waits up to ten seconds for the mesh's values before it sets one.
 //
-// If Send returns both a receipt and an error, the error is from [Node.Await]: the message was published, but has too few
-// copies.
+// With Config.Data, Send waits by default until the message is on disk: see Post.Copies. Concurrent calls share one sync.
+// If Send returns both a receipt and an error, the error is from [Node.Await]: the message was published, but is not known to
+// be on disk, or has too few copies.
 func (n *Node) Send(ctx context.Context, p Post) (receipt Receipt, err error) {
 	err = n.post(ctx, &p, &receipt)
 	if err == nil && n.sendWaits(&p) {

@@ -40,6 +40,7 @@ const (
 )
 
 func TestMain(m *testing.M) {
+	slog.SetLogLoggerLevel(slog.LevelError) // The warnings of nodes without a Log would break the lines of benchmarks.
 	if os.Getenv(speedRole) != "" {
 		speedChild()
 		return

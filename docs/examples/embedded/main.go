@@ -7,7 +7,6 @@ import (
 	"flag"
 	"io/fs"
 	"log"
-	"log/slog"
 	"os"
 	"os/signal"
 	"syscall"
@@ -25,7 +24,7 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	config := node.Config{Name: "ledger", Keys: ring, Data: "ledger-data", Copies: 1, Log: slog.Default()}
+	config := node.Config{Name: "ledger", Keys: ring, Data: "ledger-data"}
 	if *join != "" {
 		config.Join = []string{*join}
 		config.NoMulticast = true

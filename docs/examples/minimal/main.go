@@ -44,7 +44,7 @@ func main() {
 
 func publishInput(ctx context.Context, n *node.Node) {
 	lines := bufio.NewScanner(os.Stdin)
-	for lines.Scan() { // Send only queues a line. With Config.Data and Copies: 1, it waits for the disk.
+	for lines.Scan() { // Send only queues a line. With Config.Data, it waits for the disk.
 		if _, err := n.Send(ctx, node.Post{Text: []byte(lines.Text())}); err != nil {
 			log.Print("not sent: ", err)
 		}

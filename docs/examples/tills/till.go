@@ -41,8 +41,8 @@ func (t *till) sell(ctx context.Context) (id string, err error) {
 	if err != nil {
 		return "", err
 	}
-	// With Copies: 1, a till that has Config.Data syncs the sale to its disk before Send returns.
-	receipt, err := t.node.Send(ctx, node.Post{Topic: t.topic, Keep: true, Copies: 1, Text: []byte(strconv.Itoa(count + 1))})
+	// A till that has Config.Data syncs the sale to its disk before Send returns.
+	receipt, err := t.node.Send(ctx, node.Post{Topic: t.topic, Keep: true, Text: []byte(strconv.Itoa(count + 1))})
 	return receipt.ID(), err
 }
 

@@ -6,6 +6,7 @@ package main
 
 import (
 	"context"
+	"log/slog"
 
 	"hearsay/lab/rivals/plain"
 	"hearsay/peer/node"
@@ -13,7 +14,7 @@ import (
 
 func main() {
 	ctx := context.Background()
-	cfg := node.Config{Name: plain.Name, Retain: plain.Retain(), History: true}
+	cfg := node.Config{Name: plain.Name, Retain: plain.Retain(), History: true, Log: slog.New(slog.DiscardHandler)}
 	if plain.Syncs {
 		cfg.Data = plain.Folder()
 	}
@@ -25,9 +26,7 @@ func main() {
 		}
 	}()
 	plain.Publish(func(message []byte) error {
-		if _, err := n.Publish(ctx, message); err != nil || !n.Saves() {
-			return err
-		}
-		return n.Sync(ctx)
+		_, err := n.Publish(ctx, message)
+		return err
 	})
 }

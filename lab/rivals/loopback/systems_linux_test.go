@@ -42,6 +42,8 @@ func startNode(join []string) *node.Node {
 	cfg := node.Config{ID: node.NewID(), Listen: "127.0.0.1:0", NoMulticast: true, Join: join, RetainBytes: logBytes, Data: ownFolder()}
 	cfg.Copies, _ = strconv.Atoi(os.Getenv(envCopies)) // likewise
 	cfg.HugePages = true                               // as in the peer program
+	cfg.SyncEvery = time.Second                        // likewise
+	cfg.Log = slog.New(slog.DiscardHandler)
 	if group := os.Getenv(envGroup); group != "" {
 		cfg.Group = netip.MustParseAddrPort(group)
 		cfg.Interfaces = []string{"lo"}

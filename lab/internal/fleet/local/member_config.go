@@ -2,6 +2,7 @@ package local
 
 import (
 	"fmt"
+	"log/slog"
 	"net/netip"
 	"strconv"
 	"strings"
@@ -15,7 +16,7 @@ import (
 
 // memberConfig returns the Config for an in-process node, with the same settings as the fleet's peer processes.
 func (f *Fleet) memberConfig(name string) (node.Config, error) {
-	cfg := node.Config{Name: name, Listen: "127.0.0.1:0"}
+	cfg := node.Config{Name: name, Listen: "127.0.0.1:0", Log: slog.New(slog.DiscardHandler)}
 	if err := wire.CheckName(name); err != nil {
 		return cfg, err
 	}

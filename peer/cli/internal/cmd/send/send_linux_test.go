@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -138,7 +139,7 @@ func TestLinesGoThroughASlowPeer(t *testing.T) {
 func BenchmarkSendLines(b *testing.B) {
 	const count = 500_000
 	input := strings.Repeat(strings.Repeat("x", 100)+"\n", count)
-	neighbor, err := node.Start(node.Config{Listen: clitest.FreeAddr(b), NoMulticast: true})
+	neighbor, err := node.Start(node.Config{Listen: clitest.FreeAddr(b), NoMulticast: true, Log: slog.New(slog.DiscardHandler)})
 	clitest.Must(b, err)
 	defer func() { _ = neighbor.Close() }()
 	sub := neighbor.Subscribe()
