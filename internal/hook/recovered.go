@@ -24,9 +24,8 @@ const (
 // this peer started, and that it has since loaded from disk or from a neighbor. The lab would not
 // learn of them otherwise, because Config.Watch is not called for them. reportRecovered runs until
 // the peer stops.
-func (s *Session) reportRecovered(n *node.Node) {
+func (s *Session) reportRecovered(sub *node.Subscription) {
 	until := time.Now().Add(startMargin)
-	sub := n.SubscribeWith(node.SubscribeOptions{History: true})
 	defer sub.Close()
 	for m := range sub.All(context.Background()) {
 		if m.Published.After(until) {

@@ -69,7 +69,8 @@ func (s *Session) Tell(e node.Event) { s.out.event(e) }
 func (s *Session) Serve(n *node.Node) {
 	s.node.Store(n)
 	if n != nil && n.Saves() {
-		go s.reportRecovered(n)
+		// Subscribe before the lab can publish, because the history includes the node's own messages.
+		go s.reportRecovered(n.SubscribeWith(node.SubscribeOptions{History: true}))
 	}
 	close(s.serving)
 }

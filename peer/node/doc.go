@@ -27,8 +27,8 @@
 //
 // # Reading
 //
-// Use [Node.Listen]. [ListenOptions] select the messages and the starting point. A subscription skips its own node's messages
-// unless ListenOptions.Own is set. The other methods cover special cases:
+// Use [Node.Listen]. [ListenOptions] select the messages and the starting point. A subscription skips the messages that its
+// own node publishes afterwards, unless ListenOptions.Own is set. The other methods cover special cases:
 //
 //   - [Node.Subscribe], [Node.SubscribeAll] and [Node.SubscribeWith] read all topics.
 //   - [Node.Resume] and [Node.ResumeAll] read all topics from a saved position.

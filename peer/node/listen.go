@@ -20,9 +20,9 @@ type ListenOptions struct {
 	// Topics are topic filters, with the MQTT wildcards + and #. The subscription receives the messages that match any filter.
 	// A message without a topic matches no filter. If Topics is empty, messages are not filtered by topic.
 	Topics []string
-	// Own includes the messages that this node publishes.
+	// Own includes the messages that this node publishes from now on.
 	Own bool
-	// History starts with all messages that are still in the log.
+	// History starts with all messages that are still in the log, including this node's.
 	History bool
 	// Current starts with the matching kept values, like retained messages in MQTT. They have Message.Current set. No change is
 	// lost between those values and the messages that follow.
@@ -42,7 +42,8 @@ type ListenOptions struct {
 	// Position resumes where an earlier subscription ended: see [Node.Resume]. It overrides History.
 	Position string
 
-	// Since starts with the messages that were published since that time. It overrides History, and Position overrides Since.
+	// Since starts with the messages that were published since that time, including this node's. It overrides History, and
+	// Position overrides Since.
 	Since time.Time
 	// Until ends the subscription after the messages that were published up to that time. ToEnd ends it after the messages that
 	// the node has now. At the end, Next returns io.EOF, and the position is before all later messages.

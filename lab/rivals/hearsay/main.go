@@ -20,8 +20,9 @@ func main() {
 	}
 	n, err := node.Start(cfg)
 	plain.Must(err)
+	messages := n.Subscribe()
 	go func() {
-		for m := range n.Subscribe().All(ctx) {
+		for m := range messages.All(ctx) {
 			plain.Hear(m.Text)
 		}
 	}()

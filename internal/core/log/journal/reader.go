@@ -26,6 +26,8 @@ type Reader struct {
 	selection selection    // what it is shown
 	routing   routing      // what a router has found for it
 
+	ownHistory *ownHistory // the own messages that it gets although Own is false; usually nil
+
 	// skimLeft is how many more messages the current call of Skim may examine. It is zero outside Skim.
 	skimLeft int
 
@@ -122,7 +124,7 @@ func (r *Reader) expectsHistoryOf(o *Origin) bool {
 // need is where r is in an origin.
 func (r *Reader) need(o *Origin) (after uint64, since time.Duration) {
 	switch m := r.upTo(o); {
-	case o.Own && !r.Own, m.stopped:
+	case r.skipsOwn(o), m.stopped:
 		return o.Upto, timing.LongAgo
 	case m.marked:
 		return m.seq, timing.LongAgo

@@ -73,7 +73,7 @@ func (w *walker) next(r *Reader) (*Chunk, *Entry) {
 // and may be offered e again. If e was published after the reader's end time, r stops reading o.
 func (w *walker) tryAdvance(r *Reader, o *Origin, e *Entry) bool {
 	m := r.upTo(o)
-	if e.Seq <= m.seq || o.Own && !r.Own || m.stopped {
+	if e.Seq <= m.seq || o.Own && !r.Own && !r.lacksOwnHistory(o) || m.stopped {
 		return false
 	}
 	if m.marked && e.Seq == m.seq+1 && e.Flags&Expired == 0 && !r.bounds.hasEnd {
@@ -95,6 +95,10 @@ func (w *walker) tryAdvance(r *Reader, o *Origin, e *Entry) bool {
 			r.memory.blocked = true
 			return false
 		}
+	}
+	if o.Own && !r.Own && e.Seq > r.lastOf(o).seq {
+		r.endOwnHistory(o)
+		return false
 	}
 	if r.bounds.endsBefore(e.estimatedPublished()) {
 		r.miss(m, e.Seq-1, e.Before)
@@ -119,7 +123,7 @@ func (w *walker) tryAdvance(r *Reader, o *Origin, e *Entry) bool {
 func (w *walker) countMissed(r *Reader) {
 	r.memory.uncounted = false
 	for o := range w.store.origins.all {
-		if w.store.keepsLast(o) || o.Upto == 0 || o.Own && !r.Own || r.upTo(o).stopped {
+		if w.store.keepsLast(o) || o.Upto == 0 || r.skipsOwn(o) || r.upTo(o).stopped {
 			continue
 		}
 		m := r.upTo(o)
@@ -129,7 +133,8 @@ func (w *walker) countMissed(r *Reader) {
 			r.memory.uncounted = true
 			continue
 		}
-		r.miss(m, o.Upto, o.Published)
+		last := r.lastOf(o)
+		r.miss(m, last.seq, last.published)
 	}
 }
 
@@ -151,7 +156,7 @@ func (w *walker) lookBack(r *Reader) {
 		if r.expectsHistoryOf(o) {
 			w.await(r, o)
 		}
-		if m := r.upTo(o); m.seq < o.Upto && (!o.Own || r.Own) && !m.stopped && r.owed(m, o.Published) {
+		if m := r.upTo(o); m.seq < o.Upto && !r.skipsOwn(o) && !m.stopped && r.owed(m, o.Published) {
 			limit := r.readableUpTo(o)
 			r.memory.blocked = r.memory.blocked || limit < o.Upto
 			if limit > m.seq {

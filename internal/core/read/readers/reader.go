@@ -29,6 +29,8 @@ type Options struct {
 	NoTransient bool
 	Gap         bool
 
+	OwnHistory bool // Without Own, History and Since still include the own messages from before the reader began.
+
 	TransientAge time.Duration // The reader also gets earlier transient messages up to this age.
 
 	Since, Until time.Time
@@ -137,13 +139,19 @@ func start(log *journal.Log, now time.Time, self wire.Origin, o *Options) journa
 		return cursor
 	}
 	log.Advance(now)
-	if !o.Since.IsZero() {
-		return log.HistorySince(o.Own, o.Since)
+	var cursor journal.Reader
+	switch own := o.Own || o.OwnHistory; {
+	case !o.Since.IsZero():
+		cursor = log.HistorySince(own, o.Since)
+	case o.History:
+		cursor = log.History(own)
+	default:
+		return log.Tail(o.Own)
 	}
-	if o.History {
-		return log.History(o.Own)
+	if o.OwnHistory && !o.Own {
+		log.SkipLaterOwn(&cursor)
 	}
-	return log.Tail(o.Own)
+	return cursor
 }
 
 // Fill reads messages from the log until the queue is full or the log has no more. It returns whether the queue went from

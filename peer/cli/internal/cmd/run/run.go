@@ -235,14 +235,15 @@ func (l listening) Listen(string) (net.Listener, error) { return l.Listener, nil
 // error is that of standard output.
 func (c *Cmd) talk(ctx context.Context, n *node.Node, s *iostreams.Streams, typist *typist, lab *hook.Session, file *bookmark.File, log *slog.Logger, stop func()) (wait func() error) {
 	if lab == nil {
+		wait = func() error { return nil }
+		if !c.Quiet { // This comes first, or --history would print the first lines of the input.
+			wait = c.startPrinting(n, s.Out, file, log, stop)
+		}
 		go func() {
 			publishLines(ctx, n, s.In, log)
 			typist.endInput()
 		}()
-		if c.Quiet {
-			return func() error { return nil }
-		}
-		return c.startPrinting(n, s.Out, file, log, stop)
+		return wait
 	}
 	lab.Serve(n)
 	go func() {
