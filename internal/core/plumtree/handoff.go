@@ -68,7 +68,9 @@ type ping struct {
 const longRunning = time.Second
 
 func (h *handoff) linkUp(l *link) {
-	newcomer := l.since() > 0
+	// A sender that has waited for its peer to start has no history yet, and that peer sends it no DONE.
+	hasNothing := h.cfg.SendOnly && h.stats.Published == 0
+	newcomer := l.since() > 0 && !hasNothing
 	keepsOthers := h.log.Count() > h.stats.Published // A neighbor that started before us is pushed all our own messages.
 	l.handoff.lacksHistory = newcomer || keepsOthers
 }
