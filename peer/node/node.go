@@ -107,6 +107,8 @@ func Start(cfg Config) (*Node, error) {
 	now := n.shell.Now()
 	n.makeCore(now)
 	n.heap = newHeap(n.shell, n.folder, &n.cfg)
+	_, isReal := sockets.Listener.(*net.TCPListener)
+	n.noteBoot(isReal)
 	n.folder.Restore(now)
 	n.sender = sending.New(n.shell.Loop, n.shell.Mesh, n.cfg.outbox(ids, n.folder.Disk()), cfg.SendOnly, now)
 	n.traceState = &traceState{sender: n.sender, log: cfg.Log}
@@ -118,7 +120,7 @@ func Start(cfg Config) (*Node, error) {
 	n.links.Start(now)
 	n.folder.Start(n.sender.Unsaved())
 	n.heap.start()
-	if _, isReal := sockets.Listener.(*net.TCPListener); isReal {
+	if isReal {
 		n.shell.UseKernelTimer()
 	}
 	go n.run()
@@ -147,6 +149,19 @@ func (n *Node) makeCore(now time.Time) {
 	}
 	n.shell.Mesh = mesh.New(core, now, rng)
 	n.shell.Mesh.Log().ValueTable().SetLimits(cfg.valueLimits())
+}
+
+// noteBoot gives the core the machine's uptime, with which it checks how long the data folder was unused.
+// A node on a simulated network may have a simulated clock, which that uptime does not follow.
+func (n *Node) noteBoot(isReal bool) {
+	read := n.cfg.uptime
+	if read == nil && isReal {
+		read = bootid.Uptime
+	}
+	if read != nil && n.Saves() {
+		boot, uptime := read()
+		n.shell.Mesh.Log().Evidence().SetBoot(n.shell.Now(), boot, uptime)
+	}
 }
 
 // makeReaders makes the parts that read the core, once that has been restored.

@@ -35,6 +35,7 @@ type Evidence struct {
 	correction timing.Correction   // how much the peer underestimated its last downtime
 	suspicions timing.Suspicions   // which resumed readers may have skipped a message because its date was wrong
 	exposure   exposure            // the latest time before this run at which a reader may have started here
+	boot       boot                // the boot of this peer's machine, if the shell knows it
 
 	news       []fact        // the updates that are queued for sending to the neighbors
 	mustResend bool          // the field news has overflowed, so the whole state must be sent again
@@ -57,7 +58,7 @@ func New(started time.Time, retain time.Duration) Evidence {
 		limits:     defaultLimits,
 		watermark:  watermark{at: timing.LongAgo, surprisedAt: timing.LongAgo, redatedTo: timing.LongAgo},
 		informedAt: timing.Never,
-		exposure:   exposure{until: timing.LongAgo, endedAt: timing.LongAgo},
+		exposure:   exposure{until: timing.LongAgo, estimatedUntil: timing.LongAgo, endedAt: timing.LongAgo},
 		disks:      disks{disklessAt: timing.LongAgo, lastSaved: timing.LongAgo},
 		reviewAt:   timing.Never,
 		syncAt:     syncEvery,

@@ -90,6 +90,7 @@ func (e *Evidence) savedFacts(log Log) []fact {
 	facts = append(facts, e.doubtFacts(e.correction.Longer())...)
 	facts = append(facts, e.suspicionFacts()...)
 	facts = append(facts, e.exposure.facts()...)
+	facts = append(facts, e.bootFacts()...)
 	gone, mark := e.goneHere(log, e.limits.absences)
 	facts = append(facts, gone.facts(wire.NoteGone)...)
 	facts = append(facts, mark.facts()...)
@@ -160,11 +161,24 @@ func (e *Evidence) Restore(log Log, s Saved) {
 		d.stop.at = min(d.stop.at, s.Stopped)
 	}
 	e.exposure.until = d.lastSaved
+	var saved []fact
 	for _, note := range decodeNotes(s.Record) {
-		e.restoreFact(log, asFact(note, written), written, s.Outage)
+		saved = append(saved, asFact(note, written))
+	}
+	exact, estimatedUntil := e.boot.checkDowntime(saved)
+	estimate := s.Outage
+	if exact {
+		estimate = 0
+	}
+	for _, f := range saved {
+		e.restoreFact(log, f, written, estimate)
 	}
 	e.exposure.endedAt = e.exposure.until
-	if s.Returns {
+	e.exposure.estimatedUntil = e.exposure.until
+	if exact {
+		e.exposure.estimatedUntil = min(estimatedUntil, e.exposure.until)
+	}
+	if s.Returns && !exact {
 		// The dates of gone messages depend on the estimate too, even if no neighbor ever had them.
 		guessed := s.Guessed
 		for _, a := range e.absences.gone {

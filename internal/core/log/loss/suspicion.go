@@ -74,6 +74,9 @@ func (e *Evidence) reviewSuspicions() {
 // reader may skip it.
 type exposure struct {
 	until time.Duration // the latest possible start of such a reader
+	// estimatedUntil is the same for a reader that has since been through a downtime of unconfirmed
+	// length (boot.go). A later reader skips only a message whose own date is in doubt.
+	estimatedUntil time.Duration
 
 	starts    []time.Duration // the start times of the last maxStarts new readers of this run
 	linked    bool            // the peer has a neighbor now
@@ -130,7 +133,8 @@ func (e *Evidence) NoteStart(since time.Duration) {
 //   - If the timestamp was moved from 8:00 to 10:00, those that started in between. Other peers may
 //     still have the message under 8:00.
 //   - If the message is from before this peer's last stop but is new to the peer, those that
-//     started here between the message and that stop.
+//     started here between the message and that stop. They are spared if both their start
+//     and the message's date are certain.
 func (e *Evidence) Dated(claim *Claim, seq uint64, date, moved time.Duration) {
 	if moved > 0 {
 		e.suspect(timing.Suspicion{From: date - moved, Until: date, Arrived: e.Now(), Redated: true})
@@ -138,8 +142,9 @@ func (e *Evidence) Dated(claim *Claim, seq uint64, date, moved time.Duration) {
 	x := &e.exposure
 	guess := date - moved
 	mayHaveKnown := seq <= claim.restored || guess <= e.watermark.at
-	if guess < x.until && !mayHaveKnown {
-		e.suspect(timing.Suspicion{From: guess, Until: x.until, Arrived: e.Now()})
+	until := max(x.estimatedUntil, min(x.until, e.doubts.Latest(guess)))
+	if guess < until && !mayHaveKnown {
+		e.suspect(timing.Suspicion{From: guess, Until: until, Arrived: e.Now()})
 	}
 }
 

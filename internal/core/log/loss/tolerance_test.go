@@ -98,6 +98,7 @@ func TestAPeersOwnSuspicionsAreSharedAsOneAtTheNextReview(t *testing.T) {
 	p := newPeer(1)
 	p.wait(time.Second)
 	p.exposure.until = -time.Minute
+	p.exposure.estimatedUntil = -time.Minute
 	p.Dated(new(Claim), 1, time.Second, time.Hour)
 	p.Advance(p.wall().Add(newsDelay))
 	shared := countOf(p.News(p), noteSuspect)
