@@ -89,7 +89,7 @@ func (l *pagedLog) start() {
 
 // release does what the files of values do, and starts again.
 func (l *pagedLog) release() {
-	l.Release(l.Saver.Pinned())
+	l.Release(l.Pinned())
 	l.step()
 	l.files.read = 0
 	l.start()
