@@ -136,7 +136,7 @@ func (n *Node) makeCore(now time.Time) {
 		n.shell.ID = wire.NewID(rng)
 	}
 	core := mesh.Config{
-		ID: n.shell.ID, Epoch: sending.NewEpoch(cfg.visitor() && !n.Saves()), Name: cfg.Name, Port: n.links.Addr().Port(),
+		ID: n.shell.ID, Epoch: sending.NewEpoch(), Name: cfg.Name, Port: n.links.Addr().Port(),
 		Advertise: n.links.Advertised(), JoinPorts: transport.JoinPorts(cfg.Join), ShortLived: cfg.ShortLived,
 		Links: cfg.Links, Serve: cfg.Serve, Join: len(cfg.Join) > 0, Proven: cfg.Keys != nil,
 		Retain: cfg.Retain, RetainBytes: cfg.RetainBytes, History: cfg.History, SendOnly: cfg.SendOnly,
