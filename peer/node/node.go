@@ -57,8 +57,6 @@ type Node struct {
 	heap       *heap         // garbage and huge pages
 	traceState *traceState   // tracestate and baggage
 
-	takeover takeover // whether senders may leave their messages here
-
 	unseenKeys atomic.Uint64 // messages that had no room for their key
 
 	extensions []func(*Status) // the functions of ExtendStatus; the loop's
@@ -75,7 +73,7 @@ func Start(cfg Config) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	n := &Node{cfg: cfg, perimeter: cfg.perimeter(), takeover: newTakeover(&cfg)}
+	n := &Node{cfg: cfg, perimeter: cfg.perimeter()}
 	n.shell = shell.New(loop.New(loop.Steps{
 		BeginTurn: n.beginTurn, EndTurn: n.endTurn,
 		BeginLeaving: n.beginLeaving, MayEnd: func() bool { return n.sender.HandedOn() }, End: n.lastTurn,
@@ -113,7 +111,6 @@ func Start(cfg Config) (*Node, error) {
 	n.sender = sending.New(n.shell.Loop, n.shell.Mesh, n.cfg.outbox(ids, n.folder.Disk()), cfg.SendOnly, now)
 	n.traceState = &traceState{sender: n.sender, log: cfg.Log}
 	n.makeReaders(now)
-	n.tendTakeover(now)
 
 	n.monitor.Start(now, n.links)
 	n.links.RejoinWhileAlone(n.monitor.AloneSince)

@@ -296,9 +296,6 @@ func (o *Overlay) Seeking() bool {
 	if o.cfg.SendOnly {
 		return !o.leaving && o.degree() == 0
 	}
-	if o.isDeclinedByAll() {
-		return !o.leaving
-	}
 	// Two neighbors are the least: a peer with one is alone when that one dies. So it seeks even if only strangers are left,
 	// which may be peers of ours that have started again.
 	few := o.degree() == 0 || o.degree() == 1 && o.knowsStranger()
