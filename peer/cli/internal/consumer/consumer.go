@@ -35,8 +35,6 @@ type Config struct {
 	Span moment.Span // the time range; its start is ignored if the store has a position
 	Name string      // the reader's name in the mesh's list of readers
 
-	ResumeByName bool // begin at the progress that the mesh stores for Name, if that is this reader's
-
 	Group *node.GroupOptions // makes the reader a member of a consumer group; may be nil
 
 	RequireComplete bool // a read that may lack messages is an error
@@ -96,7 +94,7 @@ func New(cfg Config) (*Consumer, error) {
 		options: node.ListenOptions{Topics: cfg.Topics, History: cfg.History, NoTransient: cfg.NoTransient, Confirms: true},
 		left:    cmp.Or(cfg.Count, -1),
 	}
-	c.conn.prepare = c.settleStart
+	c.conn.prepare = c.settleSpan
 	c.skips.pending = slices.Clone(cfg.Skip)
 	c.options.ToEnd = cfg.Span.ToEnd
 	c.options.Name = cfg.Name
@@ -127,17 +125,6 @@ func New(cfg Config) (*Consumer, error) {
 		c.handler.attempts, err = openAttempts(cfg.Store.Path(), cfg.Log)
 	}
 	return c, err
-}
-
-// settleStart decides where the read begins and ends. It runs once, before the first subscription.
-func (c *Consumer) settleStart(ctx context.Context, peer *api.Client, options *node.ListenOptions) (err error) {
-	if c.cfg.ResumeByName {
-		if options.Position, err = c.resumeByName(ctx, peer); err != nil {
-			return err
-		}
-		c.moveTo(options.Position)
-	}
-	return c.settleSpan(ctx, peer, options)
 }
 
 // Answered reports whether a peer has ever responded. Call it after Run.

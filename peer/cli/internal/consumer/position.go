@@ -66,10 +66,9 @@ func (c *Consumer) commit(ctx context.Context) (err error) {
 }
 
 // awaitPipe waits until the printed lines have left the pipe, if their progress is about to be
-// recorded outside the store. The next run would otherwise skip them, as values that it has
-// had or as the progress of its name.
+// recorded outside the store. The next run would otherwise skip the values among them.
 func (c *Consumer) awaitPipe(ctx context.Context) error {
-	if c.cfg.Pipe == nil || len(c.values.unsaved) == 0 && !c.cfg.ResumeByName {
+	if c.cfg.Pipe == nil || len(c.values.unsaved) == 0 {
 		return nil
 	}
 	return c.cfg.Pipe.Drain(ctx, 0)

@@ -47,7 +47,7 @@ type ListenCmd struct {
 	NoTransient bool     `env:"-" help:"Leave transient messages out."`
 	Skip        []string `env:"-" help:"Count the message with this ID as handled, without printing it or running the command. May be repeated." placeholder:"ID"`
 
-	Name string `env:"-" help:"Name this reader, so that the readers command shows it and its lag at every peer. Without --resume, --history or --since, it continues where the last reader of this name on this machine stopped." placeholder:"NAME"`
+	Name string `env:"-" help:"Name this reader, so that the readers command shows it and its lag at every peer. To continue after a restart, you still need --resume." placeholder:"NAME"`
 
 	ConsumerGroup *string `env:"-" help:"Join this consumer group. The mesh stores the group's position. Without --share, one member gets all messages and the others are on standby." placeholder:"NAME"`
 	Share         bool    `env:"-" help:"Distribute the messages among all members of the consumer group. They are then processed in no particular order."`
@@ -268,7 +268,6 @@ func (c *ListenCmd) newConsumer(drained context.Context, s *iostreams.Streams, l
 	}
 	cfg.NoTransient = c.NoTransient
 	cfg.Skip = c.Skip
-	cfg.ResumeByName = c.Name != "" && c.Resume == "" && !c.History && c.Since == nil
 	cfg.Group = c.group()
 	cfg.RequireComplete = c.RequireComplete
 	cfg.AllowIncomplete = c.AllowIncomplete
@@ -288,7 +287,7 @@ func (c *ListenCmd) newConsumer(drained context.Context, s *iostreams.Streams, l
 		}
 		out = io.Discard
 	}
-	piped := (c.Resume != "" || cfg.ResumeByName) && bookmark.IsPipe(out)
+	piped := c.Resume != "" && bookmark.IsPipe(out)
 	if piped {
 		out = io.Discard
 	}

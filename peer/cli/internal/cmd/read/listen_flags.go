@@ -98,6 +98,9 @@ func (c *ListenCmd) checkExec() error {
 // hint warns about options that are valid but probably unintended. Without a warning, the reader might wait forever in
 // silence.
 func (c *ListenCmd) hint(s *iostreams.Streams, filtersFollowExec bool) {
+	if c.Name != "" && c.Resume == "" {
+		s.Sayf("hint: a name only lists this reader; add --resume FILE, so that the next run gets the messages published in between")
+	}
 	if c.ConsumerGroup != nil && c.Exec != nil && c.ExecTimeout == nil && !c.Reply {
 		s.Sayf("hint: a command that hangs would keep its messages from the other members; add --exec-timeout, such as --exec-timeout 1m")
 	}
