@@ -113,6 +113,17 @@ func TestASenderCanChooseNotToWaitForTheDisk(t *testing.T) {
 	}
 }
 
+// heldLog is a log whose writes wait for something, as those of a log that is published wait for the node.
+type heldLog struct {
+	bytes.Buffer
+	release chan struct{}
+}
+
+func (h *heldLog) Write(line []byte) (int, error) {
+	<-h.release
+	return h.Buffer.Write(line)
+}
+
 func TestWithoutALogOnlyWarningsGoToTheDefaultLogger(t *testing.T) {
 	before, output, flags := slog.Default(), log.Writer(), log.Flags()
 	t.Cleanup(func() {
@@ -120,11 +131,15 @@ func TestWithoutALogOnlyWarningsGoToTheDefaultLogger(t *testing.T) {
 		log.SetOutput(output)
 		log.SetFlags(flags)
 	})
-	var logged bytes.Buffer
+	var logged heldLog
 	slog.SetDefault(slog.New(slog.NewTextHandler(&logged, nil)))
 	synctest.Test(t, func(t *testing.T) {
-		l := newLAN(t, 1, 2, func(_ int, c *Config) { c.Log = nil })
-		l.until(time.Minute, "a mesh", l.meshed)
+		logged.release = make(chan struct{})
+		defer close(logged.release)
+		l := newLAN(t, 1, 1, func(_ int, c *Config) { c.Log = nil })
+		time.Sleep(time.Minute) // The node warns that it is alone, too.
+		_, err := l.nodes[0].Send(t.Context(), Post{Text: []byte("the node does not wait for that logger")})
+		must(t, err)
 	})
 	if text := logged.String(); !strings.Contains(text, `level=WARN msg="this mesh is open`) || strings.Contains(text, "level=INFO") {
 		t.Errorf("the default logger got:\n%s", text)
