@@ -47,6 +47,7 @@ func (s *Server) parts(w http.ResponseWriter, r *http.Request) {
 		fail(w, http.StatusServiceUnavailable, err.Error())
 		return
 	}
+	list = slices.DeleteFunc(list, func(part node.Message) bool { return s.node.TimeLeft(&part) <= 0 })
 	page := make([]payloadPart, len(list))
 	for i := range list {
 		page[i] = payloadPart{Index: parts.Index(list[i].Topic), Seq: list[i].Seq, Bytes: list[i].Text}
