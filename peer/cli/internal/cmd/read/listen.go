@@ -160,7 +160,7 @@ func (c *ListenCmd) Run(k *kong.Context, s *iostreams.Streams) error {
 		err = c.waitForLast(interrupted, done)
 	}
 	if pipe != nil {
-		caught, unsaved := leavePipe(pipe, errors.Is(context.Cause(interrupted), errStopped), log)
+		caught, unsaved := leavePipe(interrupted, pipe, log)
 		if err == nil && caught != nil && c.hasGoal() {
 			err = exit.SignalError{Signal: caught, Err: errStopped}
 		}

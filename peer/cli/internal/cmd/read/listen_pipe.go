@@ -13,20 +13,22 @@ import (
 )
 
 // leavePipe waits until the pipe of standard output is empty or closed, and saves the last position.
-// After a signal it waits only while the pipe is being read, and a further signal ends the wait.
-// signalled says that one has come already. caught is a signal that has cut the wait short.
-func leavePipe(pipe *bookmark.Pipe, signalled bool, log *slog.Logger) (caught os.Signal, err error) {
+// Once interrupted has ended, by a signal or by --timeout, it waits only while the pipe is being
+// read. A further signal ends the wait, and is returned as caught.
+func leavePipe(interrupted context.Context, pipe *bookmark.Pipe, log *slog.Logger) (caught os.Signal, err error) {
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, iostreams.EndSignals()...)
 	defer signal.Stop(signals)
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	stall := iostreams.FlushFor
-	if !signalled {
-		stall = 0
-	}
 	drained := make(chan error, 1)
-	go func() { drained <- pipe.Drain(ctx, stall) }()
+	go func() {
+		err := pipe.Drain(interrupted, 0)
+		if err != nil && interrupted.Err() != nil {
+			err = pipe.Drain(ctx, iostreams.FlushFor)
+		}
+		drained <- err
+	}()
 	select {
 	case caught = <-signals:
 		err = context.Canceled

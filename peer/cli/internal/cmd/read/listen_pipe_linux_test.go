@@ -84,3 +84,14 @@ func TestValuesThatStayInThePipeArePrintedAgain(t *testing.T) {
 	j.Wait()
 	sh.Start(append(listen, "--until", "now")...).WantOutput(orderLines(0, 10))
 }
+
+func TestATimeoutEndsTheWaitForAPipeThatNobodyReads(t *testing.T) {
+	t.Parallel()
+	sh := shellWithOrders(t, 5)
+	listen := []string{"listen", "order/#", "--history", "--resume", filepath.Join(t.TempDir(), "position")}
+	j, _ := listenIntoPipe(t, sh, orderLines(0, 2), append(listen, "--timeout", "5s")...)
+	if code := j.Wait(); code != exit.OK || !strings.Contains(j.Errs.String(), "still unread") {
+		t.Errorf("it exits with %d: %s", code, j.Errs.String())
+	}
+	sh.Start(append(listen, "--until", "now")...).WantOutput(orderLines(2, 5))
+}
