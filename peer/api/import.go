@@ -31,6 +31,7 @@ type Imported struct {
 	Keyed     int `json:"keyed,omitempty"`     // Keyed counts the lines that had an idempotency key.
 	Repeated  int `json:"repeated,omitempty"`  // Repeated counts the keyed lines that were duplicates. Count excludes them.
 	// Expired counts the lines that were skipped, because their time to live has ended since the export.
+	// Such a line with a kept value deletes its topic's value, as its expiry did.
 	Expired int `json:"expired,omitempty"`
 	// IgnoredIDs counts the lines that have an "id" field but no "idempotency_key". The import does
 	// not deduplicate by "id".

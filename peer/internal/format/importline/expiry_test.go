@@ -23,22 +23,26 @@ func TestTheTimeSinceTheExportCountsAgainstTheTimeToLive(t *testing.T) {
 			`"expires_at":"1999-12-31T23:59:59Z"}`,
 			`"ttl_ms":60000,"expires_at":"2000-01-01T00:00:00Z"}`,
 		}, "\n"+start))
+		const deletion = -1
 		var ttls []time.Duration
 		var all Progress
 		err := all.Import(t.Context(), lines, func(_ context.Context, posts []node.Post) ([]node.Receipt, error) {
 			for _, post := range posts {
+				if len(post.Text) == 0 && post.Keep && post.TTL == 0 {
+					post.TTL = deletion
+				}
 				ttls = append(ttls, post.TTL)
 			}
 			return make([]node.Receipt, len(posts)), nil
 		})
-		want := []time.Duration{10 * time.Second, time.Minute, time.Minute, 0}
+		want := []time.Duration{deletion, 10 * time.Second, time.Minute, time.Minute, 0, deletion}
 		if err != nil || !slices.Equal(ttls, want) || all != (Progress{Lines: 6, Count: 4, Set: 4, Expired: 2}) {
 			t.Errorf("it sends %v, and ends with %+v, %v", ttls, all, err)
 		}
 
 		var stopped Progress
 		err = stopped.Import(t.Context(), lines, func(context.Context, []node.Post) ([]node.Receipt, error) {
-			return make([]node.Receipt, 1), errors.New("full")
+			return make([]node.Receipt, 2), errors.New("full")
 		})
 		if err == nil || stopped != (Progress{Lines: 2, Count: 1, Set: 1, Expired: 1}) {
 			t.Errorf("a refused import ends with %+v, %v", stopped, err)

@@ -61,7 +61,7 @@ type Progress struct {
 	Set       int // published messages that set a value
 	Deleted   int // published messages that delete a value
 	Transient int // published messages that are transient
-	Expired   int // lines that were skipped, because their time to live has ended since the export
+	Expired   int // lines whose time to live has ended since the export; such a value leaves its topic without one
 
 	Keyed      int // lines with a key
 	Repeated   int // lines with a key that had already been published
@@ -77,7 +77,7 @@ func (p *Progress) Import(ctx context.Context, lines []byte, send SendAll) error
 		var bad error
 		lines, bad = b.parse(lines, p.Defaults, MaxKeyed-p.Keyed)
 		receipts, err := send(ctx, b.posts)
-		p.count(b.posts[:len(receipts)], receipts)
+		p.count(b.posts[:len(receipts)], b.lapsed, receipts)
 		if err != nil {
 			p.pass(b.before[len(receipts)])
 			return err
@@ -96,10 +96,13 @@ func (p *Progress) pass(done passed) {
 	p.Expired += done.expired
 }
 
-func (p *Progress) count(sent []node.Post, receipts []node.Receipt) {
+func (p *Progress) count(sent []node.Post, lapsed []bool, receipts []node.Receipt) {
 	for i := range sent {
 		if sent[i].Key != "" {
 			p.Keyed++
+		}
+		if lapsed[i] {
+			continue
 		}
 		if receipts[i].Repeated {
 			p.Repeated++
@@ -126,13 +129,14 @@ type passed struct{ lines, expired int }
 type batch struct {
 	posts      []node.Post
 	before     []passed // for each post, the lines of the batch that come before its own
+	lapsed     []bool   // for each post, whether it is the deletion that stands for an expired value
 	passed              // all lines of the batch
 	ignoredIDs int
 }
 
 // parse clears the batch and fills it from the start of lines. It stops at an invalid line.
 func (b *batch) parse(lines []byte, defaults Defaults, keysLeft int) (rest []byte, err error) {
-	*b = batch{posts: b.posts[:0], before: b.before[:0]}
+	*b = batch{posts: b.posts[:0], before: b.before[:0], lapsed: b.lapsed[:0]}
 	now := time.Now()
 	for ; len(lines) > 0 && len(b.posts) < postsPerBatch; b.lines++ {
 		var line []byte
@@ -149,9 +153,15 @@ func (b *batch) parse(lines []byte, defaults Defaults, keysLeft int) (rest []byt
 		if err != nil {
 			return nil, err
 		}
-		if f.age(&post, now) {
+		before := b.passed
+		expired := f.age(&post, now)
+		if expired {
 			b.expired++
-			continue
+			if !post.Keep {
+				continue
+			}
+			// The value has replaced its predecessor, which an earlier line may have set again.
+			post = node.Post{Topic: post.Topic, Keep: true, Hidden: post.Hidden, Key: post.Key, Copies: post.Copies, Async: true}
 		}
 		if post.Key != "" {
 			if keysLeft--; keysLeft < 0 {
@@ -162,7 +172,8 @@ func (b *batch) parse(lines []byte, defaults Defaults, keysLeft int) (rest []byt
 			b.ignoredIDs++
 		}
 		b.posts = append(b.posts, post)
-		b.before = append(b.before, b.passed)
+		b.before = append(b.before, before)
+		b.lapsed = append(b.lapsed, expired)
 	}
 	return lines, nil
 }

@@ -15,7 +15,8 @@ func TestAValueThatHasExpiredSinceItsExportStaysExpired(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "data")
 	peer := sh.StartPeer("ann", "--data", folder)
 	sh.Send("--topic", "hours", "--keep", "--ttl", "1h", "9-18")
-	reader := sh.Listen("--current", "--json", "--count", "2")
+	sh.Send("--topic", "offer", "--keep", "full price") // It must not return either.
+	reader := sh.Listen("--current", "--json", "--count", "3")
 	sh.Send("--topic", "offer", "--keep", "--ttl", "3s", "half price")
 	if code := reader.Wait(); code != exit.OK {
 		t.Fatal(reader.Errs.String())
@@ -26,7 +27,7 @@ func TestAValueThatHasExpiredSinceItsExportStaysExpired(t *testing.T) {
 
 	other := clitest.NewShell(t)
 	other.StartPeer("bob")
-	other.Imports(reader.Out.String(), "1 set, 1 skipped as expired")
+	other.Imports(reader.Out.String(), "2 set, 1 skipped as expired")
 	if j, code := other.Pipe(dump, "send", "--import"); code != exit.OK {
 		t.Fatal(j.Errs.String())
 	}
