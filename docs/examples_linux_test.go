@@ -78,10 +78,13 @@ func (r running) ask(request string) string {
 	r.t.Helper()
 	_, err := io.WriteString(r.input, request+"\n")
 	must(r.t, err)
-	if !r.lines.Scan() {
-		r.t.Fatalf("no answer to %q: %v", request, r.lines.Err())
+	for r.lines.Scan() {
+		if !strings.Contains(r.lines.Text(), " WARN ") { // The node's warnings go to standard error.
+			return r.lines.Text()
+		}
 	}
-	return r.lines.Text()
+	r.t.Fatalf("no answer to %q: %v", request, r.lines.Err())
+	return ""
 }
 
 // startPeer starts a peer without multicast, and returns the variable that names its socket.
