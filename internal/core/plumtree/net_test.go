@@ -352,6 +352,9 @@ func (c *cable) arrive() {
 			} else if reason := p.tree.Receive(n.now, c.to.conn, &frame, n.now); reason != "" {
 				n.t.Fatalf("%s breaks with %s for %q: %s", p.name, c.from.name, b[:k], reason)
 			}
+			if p.fooled {
+				p.tree.fork.found = nil // A neighbor does have other messages than their publisher.
+			}
 			if err := p.tree.Check(); err != nil {
 				n.t.Fatalf("%s: %v", p.name, err)
 			}
