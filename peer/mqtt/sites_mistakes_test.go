@@ -47,7 +47,9 @@ func TestWhatTheACLWithholdsFromABridgeIsToldAtBothSitesUntilItIsMended(t *testi
 
 			reload(bad)
 			shop.wantWarning("bridge-refused", "ACL", "prices/#")
-			office.sendEach("prices/tea/news", "1", "2")
+			// They go together, so that the far end reports them as one loss.
+			_, err := office.SendAll(w.t.Context(), []node.Post{{Topic: "prices/tea/news", Text: []byte("1")}, {Topic: "prices/tea/news", Text: []byte("2")}})
+			must(w.t, err)
 			office.keep("prices/tea", "3")
 			time.Sleep(5 * time.Second)
 			office.wantWarning("bridge-refused", `"shop"`, "prices/tea/news")
