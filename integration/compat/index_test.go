@@ -56,13 +56,13 @@ func (m *machine) join(other *machine) {
 }
 
 // wantSales reads the last hour with the command of a build. It must print the sales from first to last, and end.
-func wantSales(t *testing.T, commands build, at *machine, filter string, first, last int) {
+func wantSales(t *testing.T, commands build, at *machine, filter string, first, last int, flags ...string) {
 	t.Helper()
 	var want strings.Builder
 	for number := first; number <= last; number++ {
 		fmt.Fprintf(&want, "till [sales/%d]: paid\n", number)
 	}
-	if got := newReader(t, at, filter).read(t, commands, "--since", "1h", "--until", "now"); got != want.String() {
+	if got := newReader(t, at, filter).read(t, commands, append(flags, "--since", "1h", "--until", "now")...); got != want.String() {
 		t.Errorf("%s has %d lines for %s, want the sales %d to %d:\n%.500s", at.name, strings.Count(got, "\n"), filter, first, last, got)
 	}
 }
@@ -121,5 +121,15 @@ func aLogIsCopied(t *testing.T, has, lacks build) {
 
 	successor.start(t, lacks.peer)
 	values{}.await(t, successor)
-	wantSales(t, lacks, successor, "sales/#", 0, sales-1)
+	wantSales(t, lacks, successor, "sales/#", 0, sales-1, whileMissing(t, lacks)...)
+}
+
+// whileMissing returns the flags with which a read up to a time succeeds although a machine is missing. Release 0.11.0 needs none.
+func whileMissing(t *testing.T, commands build) []string {
+	t.Helper()
+	const flag = "--allow-incomplete"
+	if strings.Contains(string(output(t, commands.peer, "listen", "--help")), flag) {
+		return []string{flag}
+	}
+	return nil
 }
