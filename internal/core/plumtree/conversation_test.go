@@ -25,6 +25,7 @@ type talk struct {
 	done     bool            // by the last DONE
 	caughtUp []string        // what catch-ups came to
 	events   []Event
+	fooled   bool // its neighbors may claim messages in its own name
 }
 
 func newTalk(t fataler, links int, change ...func(*Config)) *talk {
@@ -163,6 +164,9 @@ func (c *talk) publish(text string) error {
 // hear takes what the tree answers and delivers.
 func (c *talk) hear() {
 	c.t.Helper()
+	if c.fooled {
+		c.tree.fork.found = nil // It rightly takes such a claim for a fork.
+	}
 	if err := c.tree.Check(); err != nil {
 		c.t.Fatalf("%v", err)
 	}

@@ -273,6 +273,7 @@ func TestNonsense(t *testing.T) {
 			c.RetainBytes = 20000
 			c.History = rapid.Bool().Draw(r, "history")
 		})
+		c.fooled = true
 		up := []bool{true, true, true}
 		age := rapid.SampledFrom([]string{"0s", "1s", "50s", "2m", "10m"})
 		seq := rapid.OneOf(rapid.Uint64Range(1, 12), rapid.Uint64Range(1, 12), rapid.Uint64Range(1, wire.MaxSeq))
