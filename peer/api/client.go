@@ -252,6 +252,8 @@ type Stream struct {
 	body   io.ReadCloser
 	dec    *json.Decoder
 	ctx    context.Context
+	clock  streamClock
+	losses carriedLosses
 	closed atomic.Bool
 }
 
@@ -261,11 +263,35 @@ func (c *Client) Messages(ctx context.Context) (*Stream, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Stream{body: resp.Body, dec: json.NewDecoder(resp.Body), ctx: ctx}, nil
+	return &Stream{body: resp.Body, dec: json.NewDecoder(resp.Body), ctx: ctx, clock: c.newStreamClock(time.Now())}, nil
 }
 
-// Next waits for the next message.
+// Next waits for the next message. It skips requests that have expired.
 func (s *Stream) Next() (*Message, error) {
+	for {
+		m, err := s.decode()
+		if err != nil {
+			return nil, err
+		}
+		if !s.isExpiredRequest(m) {
+			s.losses.giveTo(m)
+			return m, nil
+		}
+		s.losses.takeFrom(m)
+	}
+}
+
+func (s *Stream) isExpiredRequest(m *Message) bool {
+	if m.TTLMS == 0 {
+		return false
+	}
+	now := time.Now()
+	dated := Line{Message: *m}
+	s.clock.date(&dated, now)
+	return isExpiredRequest(&dated, now)
+}
+
+func (s *Stream) decode() (*Message, error) {
 	if s.ctx.Err() != nil {
 		return nil, context.Cause(s.ctx)
 	}

@@ -19,8 +19,8 @@ import (
 // To acknowledge, call [Feed.Handled] with the total number of the feed's messages handled so far, and an empty position.
 // Each such call also counts as a heartbeat.
 func (c *Client) Join(ctx context.Context, options node.GroupOptions) (*Feed, error) {
-	if options.Patience != 0 || options.SaveEvery != 0 || options.Temporary {
-		return nil, errors.New("a member that joins by the API cannot choose Patience, SaveEvery or Temporary: leave them out, or embed a node")
+	if err := checkMember(&options); err != nil {
+		return nil, err
 	}
 	query := url.Values{"consumer_group": {options.Name}, "topic": options.Topics, "notices": {"true"}, "keepalive": {"true"}}
 	if options.Share {
@@ -49,12 +49,21 @@ func (c *Client) Join(ctx context.Context, options node.GroupOptions) (*Feed, er
 	return f, nil
 }
 
+// checkMember refuses the options that the API cannot carry.
+func checkMember(options *node.GroupOptions) error {
+	if options.Patience != 0 || options.SaveEvery != 0 || options.Temporary {
+		return errors.New("a member that joins by the API cannot choose Patience, SaveEvery or Temporary: leave them out, or embed a node")
+	}
+	return nil
+}
+
 // Attempt is for members of a consumer group. It acknowledges messages like [Feed.Handled]. It then
 // records that the member starts to process the next message, and returns how many attempts all
 // members have made at that message. See [node.Worker.Attempt].
 //
 // If the membership has ended, the message belongs to another member, and the error is a *Refusal
-// with status 410.
+// with status 410. After an error, the caller of a feed that reconnects counts the message without
+// processing it, because it is delivered again.
 func (f *Feed) Attempt(ctx context.Context, messages uint64) (count int, err error) {
 	data, err := f.post(ctx, confirmation{Messages: messages, Attempt: attemptBegin})
 	if err != nil {
@@ -70,7 +79,7 @@ func (f *Feed) Attempt(ctx context.Context, messages uint64) (count int, err err
 // [node.Worker.Others].
 func (f *Feed) Fail(ctx context.Context, messages uint64, text string) (others int, err error) {
 	data, err := f.post(ctx, confirmation{Messages: messages, Error: lag.NewFailure(text, time.Time{}).Text})
-	if err != nil {
+	if err != nil || data == nil {
 		return 0, err
 	}
 	var counted attemptAnswer

@@ -13,8 +13,9 @@ import (
 )
 
 // Handled acknowledges messages of a feed that was opened with the option Confirms. messages is the
-// total number of the feed's messages that were handled so far. See [node.Subscription.Handled].
-// For a member of a consumer group, see [Client.Join].
+// total number of handled messages among all that [Feed.Next] has returned, also across reconnects.
+// It counts from the feed's start, like [node.Subscription.Handled], whereas [node.Worker.Confirm]
+// counts from its last call. For a member of a consumer group, see [Client.Join].
 //
 // Handled may be called up to a few seconds after Close. It does nothing if the feed takes no
 // acknowledgements.
@@ -30,15 +31,19 @@ func (f *Feed) NoteError(ctx context.Context, messages uint64, position, text st
 }
 
 func (f *Feed) confirm(ctx context.Context, c confirmation) error {
-	if f.stream == "" {
-		return nil
-	}
 	_, err := f.post(ctx, c)
 	return err
 }
 
 func (f *Feed) post(ctx context.Context, c confirmation) (answer []byte, err error) {
+	if f.resuming != nil {
+		return f.resuming.post(ctx, c)
+	}
+	if f.stream == "" && c.Attempt != attemptBegin {
+		return nil, nil
+	}
 	c.Stream = f.stream
+	c.Messages = f.tally.translate(c.Messages)
 	body, _ := json.Marshal(c) // Encoding strings and numbers cannot fail.
 	return f.client.do(ctx, http.MethodPost, "/handled", nil, bytes.NewReader(body))
 }

@@ -28,7 +28,7 @@ const (
 var errSilent = fmt.Errorf("the peer has been silent for %v", silentFor)
 
 // Line is one line of a stream. A line with an ID is a message. Any other line is a notice, which sets Position, Missed,
-// Gap, Live, State, Incomplete, Warning or End.
+// Gap, Live, State, Incomplete, Warning, End, Expired, Outage or Resumed.
 type Line struct {
 	Message
 	// Live marks the end of the initial snapshot: the stream has sent the current value of every
@@ -51,8 +51,16 @@ type Line struct {
 	// Forgotten is set in the line that has Live if the peer has discarded old tombstones. It is a
 	// version above those of all discarded tombstones. See [node.Subscription.Forgotten].
 	Forgotten string `json:"forgotten,omitempty"`
-	// Expires is when the message's time to live ends, or zero. It may have passed while the line waited for its reader.
+	// Expires is when the message's time to live ends, or zero. Unless the message is a request, it may have passed while
+	// the line waited for its reader.
 	Expires time.Time `json:"-"`
+	// Expired is a request that the feed has dropped, because its sender had stopped waiting. It
+	// does not count for [Feed.Handled].
+	Expired *Message `json:"-"`
+	// Outage is why the feed of a [Reconnector] has lost its connection. The next call of
+	// [Feed.Next] waits for the peer, and returns a line with Resumed.
+	Outage  error `json:"-"`
+	Resumed bool  `json:"-"`
 }
 
 // Feed is a subscription over HTTP: a stream of messages and notices.
@@ -63,6 +71,8 @@ type Feed struct {
 	// Alone says that the peer had no neighbor with all values when it sent the current values. Other peers may have newer values.
 	Alone bool
 
+	resuming *resuming // resuming is nil unless the feed reconnects. The fields below are then unused.
+
 	client  *Client
 	stream  string // stream identifies the feed in POST /handled. It is empty if the peer accepts no acknowledgements for it.
 	ctx     context.Context
@@ -71,7 +81,8 @@ type Feed struct {
 	lines   *bufio.Reader
 	parsed  Message // parsed is reused for each line, which saves an allocation.
 	clock   streamClock
-	gap     bool        // gap says that the next message that is not transient must have Gap set.
+	losses  carriedLosses
+	tally   dropTally
 	silence *time.Timer // silence cancels ctx when it fires.
 }
 
@@ -119,7 +130,7 @@ func (c *Client) Subscribe(ctx context.Context, options node.ListenOptions) (*Fe
 	if options.Gap && options.Position != "" {
 		// The query can say only one of the two, so the feed reports this gap itself.
 		f.lines.Reset(io.MultiReader(strings.NewReader(`{"gap":true}`+"\n"), resp.Body))
-		f.gap = true
+		f.losses.gap = true
 	}
 	return f, nil
 }
@@ -135,12 +146,16 @@ func (f *Feed) begin(resp *http.Response) {
 }
 
 // Next waits for the next line. It returns the zero Line for a keep-alive. Once the feed's context has ended or the feed is
-// closed, it returns an error, even if lines are buffered.
+// closed, it returns an error, even if lines are buffered. It returns no request that has expired.
 func (f *Feed) Next() (line Line, err error) {
+	if f.resuming != nil {
+		return f.resuming.next()
+	}
 	if f.ctx.Err() != nil {
 		return line, context.Cause(f.ctx)
 	}
 	if !f.Ready() {
+		f.acknowledgeDropped()
 		f.silence.Reset(silentFor)
 		defer f.silence.Stop()
 	}
@@ -154,14 +169,21 @@ func (f *Feed) Next() (line Line, err error) {
 		return line, err
 	}
 	line, err = f.parse(data)
-	if f.gap && line.ID != "" && !line.Transient {
-		line.Gap = true
-		f.gap = false
+	if err != nil || line.ID == "" {
+		return line, err
 	}
 	if line.TTLMS > 0 {
-		f.clock.date(&line, time.Now())
+		now := time.Now()
+		f.clock.date(&line, now)
+		if isExpiredRequest(&line, now) {
+			return f.drop(line.Message), nil
+		}
 	}
-	return line, err
+	f.losses.giveTo(&line.Message)
+	if f.stream != "" {
+		f.tally.noteReturned()
+	}
+	return line, nil
 }
 
 func (f *Feed) parse(data []byte) (Line, error) {
@@ -175,12 +197,19 @@ func (f *Feed) parse(data []byte) (Line, error) {
 
 // Ready reports whether a whole line is buffered, so that Next will not block.
 func (f *Feed) Ready() bool {
+	if f.resuming != nil {
+		return f.resuming.ready()
+	}
 	buffered, _ := f.lines.Peek(f.lines.Buffered())
 	return bytes.IndexByte(buffered, '\n') >= 0
 }
 
 // Close ends the feed.
 func (f *Feed) Close() {
+	if f.resuming != nil {
+		f.resuming.close()
+		return
+	}
 	f.cancel(context.Canceled)
 	_ = f.body.Close() // Closing a response body cannot lose data.
 }

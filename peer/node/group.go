@@ -224,6 +224,8 @@ func (w *Worker) trace() {
 
 // Confirm acknowledges the count oldest unacknowledged messages that Next returned. Acknowledge every message, including
 // transient ones. Confirm returns an error if fewer than count messages are unacknowledged.
+//
+// count is the number of messages since the last call, whereas api.Feed.Handled counts from the start.
 func (w *Worker) Confirm(count int) error {
 	w.mu.Lock()
 	if count < 0 || count > w.unconfirmed {

@@ -14,23 +14,22 @@ import (
 )
 
 func main() {
-	socket := "/run/hearsay/peer.sock"
+	peer := api.NewSocketClient("/run/hearsay/peer.sock").Reconnecting()
 	if len(os.Args) > 1 {
-		local, err := api.FindLocal(os.Args[1])
-		if err != nil {
-			log.Fatal(err)
+		peer.Locate = func() (*api.Client, error) { // Such a peer may restart with another socket.
+			local, err := api.FindLocal(os.Args[1])
+			return api.NewSocketClient(local.Socket), err
 		}
-		socket = local.Socket
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	if err := work(ctx, api.NewSocketClient(socket)); ctx.Err() == nil {
+	if err := work(ctx, peer); ctx.Err() == nil {
 		log.Fatal(err)
 	}
 }
 
-// work returns when the context ends, the peer stops or a call fails.
-func work(ctx context.Context, peer *api.Client) error {
+// work returns when the context ends, or the peer refuses a call.
+func work(ctx context.Context, peer *api.Reconnector) error {
 	orders, err := peer.Join(ctx, node.GroupOptions{Name: "billing", Topics: []string{"orders/#"}, Share: true, Window: 1})
 	if err != nil {
 		return err
@@ -51,7 +50,11 @@ func work(ctx context.Context, peer *api.Client) error {
 		}
 		// An order can come again after a crash. The key lets readers recognize a repeated invoice.
 		invoice := node.Post{Topic: "invoices/new", Key: "invoice-" + line.ID, Text: line.Payload()}
-		if _, err := peer.Post(ctx, invoice, line.Traceparent); err != nil {
+		err = peer.Retry(ctx, func(client *api.Client) error {
+			_, err := client.Post(ctx, invoice, line.Traceparent)
+			return err
+		})
+		if err != nil {
 			return err
 		}
 		handled++

@@ -20,8 +20,8 @@ var errCounted = errors.New("all messages were read")
 
 // Config says what to read, and what to do with it.
 type Config struct {
-	Locator Locator
-	Wait    bool // also wait for a peer that has never responded
+	Locate func() (*api.Client, error) // finds the peer, also after an outage; an [AbsentError] means that it may still start
+	Wait   bool                        // also wait for a peer that has never responded
 
 	Topics  []string // topic filters; empty selects all messages
 	History bool     // begin with all retained messages, unless the store has a position
@@ -54,7 +54,7 @@ type Config struct {
 // position (offset) after the messages that it has handled, and resumes there after a reconnect.
 type Consumer struct {
 	cfg      Config
-	conn     *connection
+	conn     *api.Reconnector
 	options  node.ListenOptions // the options for the next feed; Position follows the last handled message
 	left     int                // how many messages remain until --count is reached; negative without --count
 	lines    bytes.Buffer       // formatted, and not yet printed
@@ -73,6 +73,9 @@ type Consumer struct {
 	ahead    lookahead // the lines of the current feed that --latest has read early
 	unsaved  bool      // a non-transient message was handled since the position was saved
 
+	taken   uint64        // the number of the current feed's messages that were handled or skipped
+	standBy time.Duration // after the next join, how long this member leaves the work to other members
+
 	// The peer reports lost messages in fields of the next message that it delivers. If the
 	// consumer skips that message, these fields carry the report over to the next message that the
 	// user sees.
@@ -90,11 +93,10 @@ type Consumer struct {
 func New(cfg Config) (*Consumer, error) {
 	c := &Consumer{
 		cfg:     cfg,
-		conn:    &connection{locator: cfg.Locator, wait: cfg.Wait, group: cfg.Group, log: cfg.Log},
+		conn:    &api.Reconnector{Locate: cfg.Locate, Wait: cfg.Wait, Log: cfg.Log, StrictAcks: true},
 		options: node.ListenOptions{Topics: cfg.Topics, History: cfg.History, NoTransient: cfg.NoTransient, Confirms: true},
 		left:    cmp.Or(cfg.Count, -1),
 	}
-	c.conn.prepare = c.settleSpan
 	c.skips.pending = slices.Clone(cfg.Skip)
 	c.options.ToEnd = cfg.Span.ToEnd
 	c.options.Name = cfg.Name
@@ -128,7 +130,7 @@ func New(cfg Config) (*Consumer, error) {
 }
 
 // Answered reports whether a peer has ever responded. Call it after Run.
-func (c *Consumer) Answered() bool { return c.conn.opened }
+func (c *Consumer) Answered() bool { return c.conn.Answered() }
 
 // Left returns how many of Config.Count messages have not arrived. It is negative without a count. Call it after Run.
 func (c *Consumer) Left() int { return c.left }
@@ -145,11 +147,15 @@ func (c *Consumer) Run(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := c.settleSpan(ctx); err != nil {
+		return err
+	}
 	for {
 		feed, err := c.open(ctx)
 		if err != nil {
 			return err
 		}
+		c.taken = 0
 		c.report(feed)
 		c.ahead = lookahead{feed: feed}
 		err = c.follow(ctx, feed)
@@ -160,12 +166,11 @@ func (c *Consumer) Run(ctx context.Context) error {
 		feed.Close()
 		c.reporter.close()
 		if errors.Is(err, errNoMember) {
-			c.conn.lost(ctx, err)
 			err = nil
 			ended = c.left == 0
 		}
 		if errors.Is(err, errHandOver) {
-			c.conn.standBy = c.handler.handovers.standBy
+			c.standBy = c.handler.handovers.standBy
 			err = nil
 			ended = c.left == 0
 		}
@@ -181,7 +186,7 @@ func (c *Consumer) Run(ctx context.Context) error {
 // report starts reporting the consumer's progress in a feed to the peer.
 func (c *Consumer) report(feed *api.Feed) {
 	if c.cfg.Group == nil {
-		c.reporter = startReporter(feed, c.standIn())
+		c.reporter = startReporter(feed, c.taken, c.standIn())
 		return
 	}
 	c.member = newMember(feed, c.cfg.Log)
@@ -213,19 +218,6 @@ func (c *Consumer) next(ctx context.Context, feed *api.Feed) (api.Line, error) {
 	return feed.Next()
 }
 
-// open subscribes at the peer, at the start and after each reconnect. With --current, it requests a
-// snapshot of the kept values every time. Resuming from the position is not enough, because values
-// that the peer has copied from a neighbor's snapshot do not appear in its log.
-func (c *Consumer) open(ctx context.Context) (*api.Feed, error) {
-	c.options.Gap = c.options.Gap && c.options.Position == "" // The feed that gave the position has reported the gap.
-	c.options.Current = c.values.current
-	c.options.CatchUp = c.values.current && !c.values.pending
-	c.options.Deletions = c.values.current && len(c.values.topics) > 0
-	feed, err := c.conn.open(ctx, c.options)
-	c.audit.begin(c.options.Current)
-	return feed, err
-}
-
 // live handles the "live" notice, with which the peer marks the end of its snapshot of kept values.
 // It commits the position, checks the snapshot, and records that the snapshot is complete.
 func (c *Consumer) live(ctx context.Context, notice *api.Line) error {
@@ -238,8 +230,9 @@ func (c *Consumer) live(ctx context.Context, notice *api.Line) error {
 	return c.values.complete()
 }
 
-// follow handles the lines of one subscription until it ends. It returns nil if the caller must
-// subscribe again, for example after the connection was lost.
+// follow handles the lines of one feed until it ends. It returns nil if the caller must open
+// another one. A group's member does so after each outage, because its commands and attempts
+// belong to one membership.
 func (c *Consumer) follow(ctx context.Context, feed *api.Feed) error {
 	c.moveTo(feed.Start)
 	var line api.Line // It is declared here so that it is allocated only once.
@@ -260,9 +253,13 @@ func (c *Consumer) follow(ctx context.Context, feed *api.Feed) error {
 		switch {
 		case c.left == 0 && (err != nil || !line.Live):
 			return errCounted
-		case err != nil:
-			c.conn.lost(ctx, err)
+		case err != nil || line.Outage != nil && c.member != nil:
 			return nil
+		case line.Outage != nil:
+			err = c.resume(ctx, feed)
+		case line.Expired != nil:
+			c.expiry.count(line.Expired, c.cfg.Log)
+			c.movePast(line.Expired)
 		case line.End || line.Incomplete != "":
 			c.whole.note(&line)
 			if line.End || c.whole.hopeless() {
@@ -285,7 +282,7 @@ func (c *Consumer) follow(ctx context.Context, feed *api.Feed) error {
 			if c.whole.hopeless() {
 				return errCounted
 			}
-			if c.values.current && (!c.options.Current || c.options.CatchUp) { // the lost messages may include updates of values
+			if c.options.CatchUp { // the lost messages may include updates of values
 				if err := c.commit(ctx); err != nil {
 					return err
 				}

@@ -32,16 +32,12 @@ type script struct {
 	queries []string // of the requests, without the parameters that all have
 }
 
-func (s *script) Find() (Endpoint, error) {
+func (s *script) locate() (*api.Client, error) {
 	if s.absent > 0 {
 		s.absent--
-		return Endpoint{}, &AbsentError{api.ErrNoPeer}
+		return nil, &AbsentError{errors.New("no peer has this name")}
 	}
-	return s.Relocate()
-}
-
-func (s *script) Relocate() (Endpoint, error) {
-	return Endpoint{Client: api.NewClient("127.0.0.1:1").By(s)}, nil
+	return api.NewClient("127.0.0.1:1").By(s), nil
 }
 
 func (s *script) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -85,7 +81,9 @@ const live = `{"live":true}` + "\n"
 func consume(t *testing.T, peer *script, cfg Config) (printed string, err error) {
 	t.Helper()
 	var out bytes.Buffer
-	cfg.Locator = cmp.Or[Locator](cfg.Locator, peer)
+	if cfg.Locate == nil {
+		cfg.Locate = peer.locate
+	}
 	cfg.Store = bookmark.None(&out)
 	cfg.Format = func(lines *bytes.Buffer, m *api.Message) { lines.WriteString(m.Text + " ") }
 	cfg.Log = cmp.Or(cfg.Log, slog.New(slog.DiscardHandler))
@@ -126,13 +124,13 @@ func TestConversations(t *testing.T) {
 			cfg:     Config{Count: 3, Current: true},
 			peer:    script{feeds: []string{value("1", "x", "a"), value("1", "x", "a") + value("2", "y", "b") + live, message("c", "p1")}},
 			printed: "a b c ",
-			queries: []string{"current=true", "current=true&deletions=true", "catchup=true&current=true&deletions=true"},
+			queries: []string{"current=true", "after=&current=true&deletions=true", "after=&catchup=true&current=true&deletions=true"},
 		},
 		"a loss is followed by a snapshot": {
 			cfg:     Config{Count: 2, Current: true},
 			peer:    script{feeds: []string{value("1", "x", "a") + live, `{"missed":1}` + "\n", value("2", "x", "b")}},
 			printed: "a b ",
-			queries: []string{"current=true", "catchup=true&current=true&deletions=true", "current=true&deletions=true"},
+			queries: []string{"current=true", "after=&catchup=true&current=true&deletions=true", "current=true&deletions=true"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -79,7 +79,7 @@ func (h *handler) publish(ctx context.Context, letter node.Post, m *api.Message)
 		letter.Key = fmt.Sprintf("dead-%x", sum[:16])
 	}
 	var expired bool
-	err := h.conn.call(ctx, func(peer *api.Client) error {
+	err := h.conn.Retry(ctx, func(peer *api.Client) error {
 		if expired = h.expiry.passed(m); expired { // the peer may have been unreachable for a long time
 			return nil
 		}

@@ -34,8 +34,7 @@ func TestADeadLetterKeepsTheKindAndTheDeadline(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				peer := &script{feeds: []string{`{"transient":true}`}}
 				log := slog.New(slog.DiscardHandler)
-				h := handler{command: &Command{DeadLetter: "dead"}, conn: &connection{locator: peer, log: log}, attempts: &attempts{}}
-				must(t, h.conn.find(t.Context()))
+				h := handler{command: &Command{DeadLetter: "dead"}, conn: &api.Reconnector{Locate: peer.locate, Log: log}, attempts: &attempts{}}
 				if test.left != 0 {
 					h.expiry.at = time.Now().Add(test.left)
 				}

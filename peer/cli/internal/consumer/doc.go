@@ -8,7 +8,7 @@
 //	message.go      decides whether a message is skipped, printed or given to the command
 //	position.go     advances the position, and commits it together with the printed lines
 //	losses.go       warns of lost messages, and carries their counts past skipped messages
-//	connection.go   reconnects with backoff when the peer restarts
+//	connection.go   opens the feed, which an [api.Reconnector] resumes when the peer restarts
 //	handler.go      --exec: retries with backoff, and decides when to discard a message
 //	deadletter.go   discards a message and publishes its dead letter
 //	attempts.go     attempt counts, stored in FILE.attempts
@@ -32,7 +32,7 @@
 //	seen.go         the kept values that were handled, stored in FILE.values
 //	snapshot.go     detects conflicts between the handled values and the peer's values
 //
-// The caller supplies a [Locator], which finds the peer, and a [bookmark.Store], which prints and keeps the position.
+// The caller supplies [Config.Locate], which finds the peer, and a [bookmark.Store], which prints and keeps the position.
 //
 // # The position
 //

@@ -40,7 +40,7 @@ const (
 // handler runs the command for one message after another, and decides when to try again and when to give up.
 type handler struct {
 	command  *Command
-	conn     *connection
+	conn     *api.Reconnector
 	latest   bool // --latest: skip a kept value if the peer already has a newer one
 	log      *slog.Logger
 	failed   func(*api.Message, string) // called with the reason when an attempt fails

@@ -25,7 +25,7 @@ func (h *handler) fetchPayload(ctx context.Context, m *api.Message) (payload []b
 		return m.Payload(), nil, nil
 	}
 	for waited := time.Duration(0); ; waited += partsEvery {
-		err = h.conn.call(ctx, func(peer *api.Client) (err error) {
+		err = h.conn.Retry(ctx, func(peer *api.Client) (err error) {
 			lost = nil
 			payload, err = peer.WholePayload(ctx, m)
 			if errors.Is(err, api.ErrPartsMissing) || errors.Is(err, errors.ErrUnsupported) {

@@ -13,7 +13,7 @@ import (
 const deletionWithin = 2 * time.Second
 
 // isReplaced reports whether m sets or deletes a value for which the peer has a newer update.
-func isReplaced(ctx context.Context, conn *connection, m *api.Message) (bool, error) {
+func isReplaced(ctx context.Context, conn *api.Reconnector, m *api.Message) (bool, error) {
 	if !m.Kept {
 		return false, nil
 	}
@@ -27,9 +27,9 @@ func isReplaced(ctx context.Context, conn *connection, m *api.Message) (bool, er
 // currentValues has the peer's values of some topics. A topic without a value has no entry.
 type currentValues map[string]*api.Message
 
-func fetchValues(ctx context.Context, conn *connection, topics []string) (currentValues, error) {
+func fetchValues(ctx context.Context, conn *api.Reconnector, topics []string) (currentValues, error) {
 	current := make(currentValues, len(topics))
-	err := conn.call(ctx, func(peer *api.Client) error {
+	err := conn.Retry(ctx, func(peer *api.Client) error {
 		values, err := peer.Values(ctx, topics...)
 		for i := range values {
 			current[values[i].Topic] = &values[i]
@@ -41,11 +41,11 @@ func fetchValues(ctx context.Context, conn *connection, topics []string) (curren
 
 // replace reports whether a later update has replaced or deleted m. The values must have been
 // fetched after m arrived, and for its topic.
-func (v currentValues) replace(ctx context.Context, conn *connection, m *api.Message) bool {
+func (v currentValues) replace(ctx context.Context, conn *api.Reconnector, m *api.Message) bool {
 	value := v[m.Topic]
 	switch {
 	case value == nil:
-		return m.Text != "" && deletionFollows(ctx, conn.peer.Client, m)
+		return m.Text != "" && deletionFollows(ctx, conn.Client(), m)
 	case value.Version != "" && m.Version != "":
 		// Compare versions, not IDs. After a reconnect to another peer, that peer's value may
 		// be older than m.

@@ -42,7 +42,7 @@ func (a *lookahead) next() (line feedLine, ok bool) {
 }
 
 // isReplaced is like the function isReplaced, for the line that is being handled.
-func (a *lookahead) isReplaced(ctx context.Context, conn *connection, m *api.Message) (replaced bool, err error) {
+func (a *lookahead) isReplaced(ctx context.Context, conn *api.Reconnector, m *api.Message) (replaced bool, err error) {
 	if !m.Kept {
 		return false, nil
 	}

@@ -33,11 +33,7 @@ func (p *table) set(topic, text string) {
 	p.stream.WriteString(value(text, topic, text))
 }
 
-func (p *table) Find() (Endpoint, error) { return p.Relocate() }
-
-func (p *table) Relocate() (Endpoint, error) {
-	return Endpoint{Client: api.NewClient("127.0.0.1:1").By(p)}, nil
-}
+func (p *table) locate() (*api.Client, error) { return api.NewClient("127.0.0.1:1").By(p), nil }
 
 func (p *table) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r.URL.Path != "/values" {
@@ -65,7 +61,7 @@ func readLatest(t *testing.T, peer *table, count int, printing func(text string)
 		lines.WriteString(m.Text + " ")
 	}
 	synctest.Test(t, func(t *testing.T) {
-		c, err := New(Config{Locator: peer, Latest: true, Count: count, Store: bookmark.None(&out), Format: format, Log: slog.New(slog.DiscardHandler)})
+		c, err := New(Config{Locate: peer.locate, Latest: true, Count: count, Store: bookmark.None(&out), Format: format, Log: slog.New(slog.DiscardHandler)})
 		must(t, err)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()

@@ -1,6 +1,7 @@
 package consumer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,10 +30,14 @@ var errNoMember = errors.New("this reader is no longer a member of its consumer 
 
 // join opens a member's feed. The feed outlives ctx, because closing the feed leaves the group, and the member must first
 // acknowledge what it has handled.
-func join(ctx context.Context, client *api.Client, options *node.GroupOptions) (*api.Feed, error) {
+func join(ctx context.Context, conn *api.Reconnector, options *node.GroupOptions) (*api.Feed, error) {
 	lasting, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, cancel)()
-	return client.Join(lasting, *options)
+	feed, err := conn.Join(lasting, *options)
+	if err != nil {
+		return nil, cmp.Or(ctx.Err(), err)
+	}
+	return feed, nil
 }
 
 // member is the client side of one membership in a consumer group. It sends acknowledgements
@@ -71,6 +76,7 @@ func (m *member) readAhead() {
 		defer close(m.ahead)
 		for {
 			line, err := m.feed.Next()
+			err = cmp.Or(err, line.Outage)
 			if err != nil {
 				m.end(fmt.Errorf("%w: %w", errNoMember, err))
 			} else if reflect.ValueOf(line).IsZero() { // keep-alives would fill the queue during a long job

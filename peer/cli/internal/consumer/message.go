@@ -20,6 +20,7 @@ func (c *Consumer) take(ctx context.Context, m *api.Message) error {
 		return err
 	}
 	c.movePast(m)
+	c.taken++
 	c.reporter.took()
 	if result != handled {
 		c.keepLosses(m)

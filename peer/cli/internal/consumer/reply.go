@@ -63,7 +63,7 @@ func (h *handler) reply(ctx context.Context, request *api.Message, answer *outpu
 	// The command has already run, so send its reply even if ctx has ended because of a shutdown.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopFor)
 	defer cancel()
-	if _, err := h.conn.peer.Client.Reply(ctx, request, node.Post{Text: answer.text}, traceparent); err != nil {
+	if _, err := h.conn.Client().Reply(ctx, request, node.Post{Text: answer.text}, traceparent); err != nil {
 		log.Error("the command has run, and its answer cannot be sent; the requester gets none", "err", err)
 	}
 }
@@ -77,7 +77,7 @@ func (h *handler) tellFailure(ctx context.Context, request *api.Message, failure
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopFor)
 	defer cancel()
 	notice := node.Post{Topic: topic, Text: []byte(failure.Error()), Transient: true}
-	if _, err := h.conn.peer.Client.Post(ctx, notice, cmp.Or(traceparent, request.Traceparent)); err != nil {
+	if _, err := h.conn.Client().Post(ctx, notice, cmp.Or(traceparent, request.Traceparent)); err != nil {
 		log.Warn("the requester cannot be notified that the command has failed", "err", err)
 	}
 }

@@ -59,11 +59,11 @@ type report struct {
 
 // startReporter starts a goroutine that reports the consumer's progress in feed to the peer. If the
 // peer drops feed while the consumer is busy, the goroutine calls standIn to open a replacement.
-// standIn is nil for a consumer without --name.
-func startReporter(feed *api.Feed, standIn openStandIn) *reporter {
+// standIn is nil for a consumer without --name. taken counts the messages of the feed's earlier connections.
+func startReporter(feed *api.Feed, taken uint64, standIn openStandIn) *reporter {
 	ctx, stop := context.WithCancel(context.Background())
-	r := &reporter{feed: feed, due: make(chan struct{}, 1), stop: stop, done: make(chan struct{})}
-	r.latest.Store(new(report))
+	r := &reporter{feed: feed, taken: taken, told: report{messages: taken}, due: make(chan struct{}, 1), stop: stop, done: make(chan struct{})}
+	r.latest.Store(&report{messages: taken})
 	go r.run(ctx, standIn)
 	return r
 }

@@ -24,8 +24,8 @@ type clocked struct {
 	header http.Header
 }
 
-func (c clocked) Find() (Endpoint, error) {
-	return Endpoint{Client: api.NewClient("peer:1").By(c)}, nil
+func (c clocked) locate() (*api.Client, error) {
+	return api.NewClient("peer:1").By(c), nil
 }
 
 func (c clocked) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -54,7 +54,7 @@ func TestAnAgeCountsByThePeersClock(t *testing.T) {
 		}
 		peer := &script{feeds: []string{feed}}
 		var log bytes.Buffer
-		cfg := Config{Locator: clocked{peer, c.header}, Count: 1, Log: slog.New(slog.NewTextHandler(&log, nil))}
+		cfg := Config{Locate: clocked{peer, c.header}.locate, Count: 1, Log: slog.New(slog.NewTextHandler(&log, nil))}
 		cfg.Span.Since = moment.Time{Time: hourAgo, Relative: c.relative}
 		printed, err := consume(t, peer, cfg)
 		query := "since=1999-12-31T" + strings.ReplaceAll(c.since, ":", "%3A") + "Z"

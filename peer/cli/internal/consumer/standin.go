@@ -32,7 +32,7 @@ func (c *Consumer) standIn() openStandIn {
 	if c.cfg.Name == "" {
 		return nil
 	}
-	client := c.conn.peer.Client
+	client := c.conn.Client()
 	return func(ctx context.Context, position string) (*api.Feed, error) {
 		return client.Subscribe(ctx, node.ListenOptions{Topics: c.cfg.Topics, Name: c.cfg.Name, Position: position, NoTransient: true, Confirms: true})
 	}

@@ -1,10 +1,8 @@
 package target
 
 import (
-	"cmp"
 	"errors"
 
-	"hearsay/internal/redact"
 	"hearsay/peer/api"
 	"hearsay/peer/cli/internal/consumer"
 )
@@ -12,12 +10,12 @@ import (
 // Locator finds the peer that `peer listen` reads from, and finds it again after that peer has
 // restarted.
 type Locator struct {
-	Asked Peer              // the target that the user specified
-	name  string            // the peer's name, if a search found the peer
-	last  consumer.Endpoint // the peer's last known endpoint
+	Asked Peer        // the target that the user specified
+	name  string      // the peer's name, if a search found the peer
+	last  *api.Client // a client of the peer's last known address
 }
 
-func (l *Locator) Find() (consumer.Endpoint, error) {
+func (l *Locator) Find() (*api.Client, error) {
 	at, err := l.Asked.resolve()
 	if err == nil {
 		return l.connect(at)
@@ -26,14 +24,14 @@ func (l *Locator) Find() (consumer.Endpoint, error) {
 	if errors.Is(err, api.ErrNoPeer) || errors.Is(err, errNoAPI) || l.Asked.Via != "" {
 		err = &consumer.AbsentError{Err: err}
 	}
-	return consumer.Endpoint{}, err
+	return nil, err
 }
 
 // Relocate returns the peer's endpoint after a lost connection. If the user gave an address, that
 // address is reused. If the peer was found by a local search, Relocate searches again, because it
 // may have restarted at another port or socket. It never falls back to the system service, which
 // may belong to another mesh.
-func (l *Locator) Relocate() (consumer.Endpoint, error) {
+func (l *Locator) Relocate() (*api.Client, error) {
 	if l.name == "" {
 		return l.last, nil
 	}
@@ -42,24 +40,24 @@ func (l *Locator) Relocate() (consumer.Endpoint, error) {
 		peer, err = api.FindLocal("")
 	}
 	if err != nil {
-		return consumer.Endpoint{}, err // do not retry the old socket, which may now belong to another peer
+		return nil, err // do not retry the old socket, which may now belong to another peer
 	}
 	return l.connect(l.Asked.at(peer))
 }
 
-func (l *Locator) connect(at Peer) (consumer.Endpoint, error) {
+func (l *Locator) connect(at Peer) (*api.Client, error) {
 	client, err := at.connect()
 	if err != nil {
-		return consumer.Endpoint{}, err
+		return nil, err
 	}
 	l.name = at.found
-	l.last = consumer.Endpoint{Client: client, Address: cmp.Or(at.Socket, redact.URL(at.Via))}
+	l.last = client
 	return l.last, nil
 }
 
 // FindSame calls Find until it has succeeded once, and Relocate after that.
-func (l *Locator) FindSame() (consumer.Endpoint, error) {
-	if l.last.Client == nil {
+func (l *Locator) FindSame() (*api.Client, error) {
+	if l.last == nil {
 		return l.Find()
 	}
 	peer, err := l.Relocate()

@@ -254,7 +254,7 @@ func (c *ListenCmd) drain(ctx context.Context, signals <-chan os.Signal, log *sl
 // newConsumer builds the consumer and loads its start position. A running command is stopped when drained ends.
 func (c *ListenCmd) newConsumer(drained context.Context, s *iostreams.Streams, log *slog.Logger, tracer consumer.Tracer) (*consumer.Consumer, *bookmark.Pipe, error) {
 	cfg := consumer.Config{
-		Locator: &target.Locator{Asked: c.Peer},
+		Locate: (&target.Locator{Asked: c.Peer}).FindSame,
 		Wait:    c.Wait,
 		Topics:  c.filters(),
 		History: c.History,

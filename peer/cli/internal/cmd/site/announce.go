@@ -72,12 +72,12 @@ func (c *AnnounceCmd) Run(s *iostreams.Streams) (err error) {
 	}
 }
 
-func announceAt(ctx context.Context, find func() (consumer.Endpoint, error), name string, data []byte) (ended <-chan error, err error) {
+func announceAt(ctx context.Context, find func() (*api.Client, error), name string, data []byte) (ended <-chan error, err error) {
 	peer, err := find()
 	if err != nil {
 		return nil, err
 	}
-	return peer.Client.Announce(ctx, name, data)
+	return peer.Announce(ctx, name, data)
 }
 
 // silentPeer matches the errors with which api.Client reports that a peer is unreachable, has timed

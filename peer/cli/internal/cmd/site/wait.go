@@ -109,7 +109,7 @@ func (w *waiter) try(ctx context.Context, peers *target.Locator) error {
 	if err != nil {
 		return err
 	}
-	return w.wait(peer.Client, ctx, node.WaitOptions{AllowAlone: w.allowAlone, Progress: w.note})
+	return w.wait(peer, ctx, node.WaitOptions{AllowAlone: w.allowAlone, Progress: w.note})
 }
 
 func (w *waiter) note(p node.WaitProgress) {

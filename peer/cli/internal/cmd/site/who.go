@@ -108,9 +108,9 @@ func (c *WhoCmd) try(ctx context.Context, peers *target.Locator, s *iostreams.St
 		return err
 	}
 	if c.Watch {
-		return c.watch(ctx, peer.Client, s)
+		return c.watch(ctx, peer, s)
 	}
-	return c.list(ctx, peer.Client, s)
+	return c.list(ctx, peer, s)
 }
 
 func (c *WhoCmd) list(ctx context.Context, client *api.Client, s *iostreams.Streams) error {
