@@ -10,7 +10,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -106,12 +105,7 @@ func testHTTPClient(t *testing.T, program string, network *lossyRelay, c *httpCl
 }
 
 func pythonClient(t *testing.T, url string) *httpClient {
-	pythons := []string{"/usr/bin/python3", "python3"}
-	i := slices.IndexFunc(pythons, func(python string) bool { return exec.Command(python, "-c", "import requests").Run() == nil })
-	if i < 0 {
-		testkit.Missing(t, testkit.Tool("Python with requests", "python3-requests"), exec.ErrNotFound)
-	}
-	return scriptClient(t, pythons[i], "examples/http/client.py", url)
+	return scriptClient(t, testkit.NeedTool(t, "python3", "python3"), "examples/http/client.py", url)
 }
 
 func nodeClient(t *testing.T, url string) *httpClient {
