@@ -5,6 +5,8 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+
+	"hearsay/internal/discovery/iface"
 )
 
 // maxJoined is the maximum number of interfaces on which the multicast group is joined. Our own announcement loops back once on
@@ -50,7 +52,7 @@ func (c choice) places() ([]place, error) {
 		if i := slices.Index(p.addrs, c.source); i > 0 {
 			p.addrs = slices.Concat(p.addrs[i:i+1], p.addrs[:i], p.addrs[i+1:])
 		}
-		if eligible(p.Interface, c.names) {
+		if iface.Eligible(p.Interface, c.names) {
 			found = append(found, p)
 		}
 	}

@@ -52,18 +52,6 @@ func upWithAddress(v6 bool) ([]place, error) {
 	return found, nil
 }
 
-// eligible leaves out loopback unless it is named: other machines have no use for a peer that we know
-// as 127.0.0.1. See choice.loopback for the exceptions. Linux's lo lacks the multicast flag, but can.
-func eligible(ifi net.Interface, names []string) bool {
-	if ifi.Flags&net.FlagUp == 0 {
-		return false
-	}
-	if len(names) > 0 {
-		return iface.Named(ifi, names...)
-	}
-	return ifi.Flags&net.FlagMulticast != 0 && ifi.Flags&net.FlagLoopback == 0
-}
-
 // distinct keeps the first of those that announce from one address, as a bridge and a tunnel without a
 // number of its own may: twice the same announcement from the same address tells nobody anything.
 func distinct(sorted []place) []place {

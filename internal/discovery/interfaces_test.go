@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"hearsay/internal/discovery/iface"
 )
 
 func TestEligible(t *testing.T) {
@@ -31,7 +33,7 @@ func TestEligible(t *testing.T) {
 		{"lo0", up | lo | multi, []string{"lo0"}, true},
 		{"Loopback Pseudo-Interface 1", up | lo | multi, []string{"lo"}, true}, // Windows
 	} {
-		if got := eligible(net.Interface{Name: test.name, Flags: test.flags}, test.names); got != test.want {
+		if got := iface.Eligible(net.Interface{Name: test.name, Flags: test.flags}, test.names); got != test.want {
 			t.Errorf("%s (%v), named %v: %v", test.name, test.flags, test.names, got)
 		}
 	}

@@ -11,6 +11,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"hearsay/internal/discovery/lookup"
 )
 
 const (
@@ -25,8 +27,10 @@ const (
 // Resolver finds the addresses of join targets. It remembers nothing: names of peers that come and go
 // are asked for again each time. The zero value asks the system.
 type Resolver struct {
-	// Lookup returns the IPv4 and IPv6 addresses of a name. Nil means net.DefaultResolver.
+	// Lookup returns the IPv4 and IPv6 addresses of a name. Nil means lookup.Host.
 	Lookup func(ctx context.Context, host string) ([]netip.Addr, error)
+	// Interfaces are those on which lookup.Host asks for NAME.local, as in Config.
+	Interfaces []string
 	// Timeout is how long all names together may take. Zero means two seconds.
 	Timeout time.Duration
 }
@@ -66,13 +70,13 @@ func (r *Resolver) Resolve(ctx context.Context, targets []Target) ([]netip.AddrP
 }
 
 func (r *Resolver) lookup(ctx context.Context, host string) ([]netip.Addr, error) {
-	lookup := r.Lookup
-	if lookup == nil {
-		lookup = func(ctx context.Context, host string) ([]netip.Addr, error) {
-			return net.DefaultResolver.LookupNetIP(ctx, "ip", host)
+	ask := r.Lookup
+	if ask == nil {
+		ask = func(ctx context.Context, host string) ([]netip.Addr, error) {
+			return lookup.Host(ctx, host, r.Interfaces)
 		}
 	}
-	addrs, err := lookup(ctx, host)
+	addrs, err := ask(ctx, host)
 	if dns := (*net.DNSError)(nil); err != nil && !errors.As(err, &dns) {
 		err = fmt.Errorf("lookup %s: %w", host, err) // a DNSError says that itself
 	}

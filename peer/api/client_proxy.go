@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"hearsay/internal/discovery/lookup"
 )
 
 // proxyBypass keeps requests to a peer on the LAN away from the proxy in HTTP_PROXY or HTTPS_PROXY. An office's proxy is
@@ -26,10 +28,14 @@ func newProxyBypass() *proxyBypass {
 }
 
 // directTransport is shared by all clients, as the default transport is.
-var directTransport = &http.Transport{IdleConnTimeout: callFor}
+var directTransport = &http.Transport{IdleConnTimeout: callFor, DialContext: lookup.Dialer((&net.Dialer{Timeout: callFor}).DialContext)}
 
-// RoundTrip leaves every request to the default transport, unless that would send it to the LAN through a proxy.
+// RoundTrip leaves every request to the default transport, unless that would send it to the LAN through a proxy, or
+// could not resolve its host.
 func (b *proxyBypass) RoundTrip(req *http.Request) (*http.Response, error) {
+	if lookup.IsMulticastName(req.URL.Hostname()) {
+		return directTransport.RoundTrip(req)
+	}
 	if proxy, _ := http.ProxyFromEnvironment(req); proxy != nil && b.onLAN(req.Context(), req.URL.Hostname()) {
 		return directTransport.RoundTrip(req)
 	}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync/atomic"
 	"time"
+
+	"hearsay/internal/discovery/lookup"
 )
 
 // stickyFor is how long a client tries the address of its last connection, before it tries all addresses of the name.
@@ -28,7 +30,7 @@ func newStickyDialer(dial dialFunc) *stickyDialer {
 	if dial == nil { // A program has changed the default transport.
 		dial = new(net.Dialer).DialContext
 	}
-	return &stickyDialer{dial: dial, lookup: net.DefaultResolver.LookupNetIP}
+	return &stickyDialer{dial: lookup.Dialer(dial), lookup: net.DefaultResolver.LookupNetIP}
 }
 
 func (d *stickyDialer) dialContext(ctx context.Context, network, addr string) (net.Conn, error) {

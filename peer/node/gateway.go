@@ -21,7 +21,7 @@ func init() {
 func (n *Node) core() *gateway.Core {
 	return &gateway.Core{
 		Loop: n.shell.Loop, Sender: n.sender, Await: n.awaitEach, SyncValues: n.folder.SyncValues,
-		Folder: n.cfg.Data, SetBytes: cmp.Or(n.cfg.RetainBytes64, DefaultRetainBytes),
+		Folder: n.cfg.Data, Interfaces: n.cfg.Interfaces, SetBytes: cmp.Or(n.cfg.RetainBytes64, DefaultRetainBytes),
 		Log: n.shell.Mesh.Log(), WithReader: n.reading.withReader, FillAll: n.reading.subscriptions.StopSparing, SetOverlay: n.reading.setOverlay,
 		ConfirmStride: confirmStride,
 		Wake:          func(f gateway.Feed) { f.(*Feed).sub.reader.Wake() },

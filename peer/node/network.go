@@ -58,7 +58,7 @@ func PortTaken(err error) bool { return transport.PortTaken(err) }
 func openSockets(cfg *Config) (transport.Sockets, error) {
 	network := cfg.Network
 	if network == nil {
-		network = realNetwork{}
+		network = realNetwork{transport.System{Interfaces: cfg.Interfaces}}
 	}
 	listener, err := network.Listen(cfg.Listen)
 	if err != nil {

@@ -136,8 +136,11 @@ func (s *Stranger) explain(keyed bool) Finding {
 }
 
 func unresolved(err string) Finding {
-	return problem(NameUnresolved, "a name in --join does not resolve: %s", err).withRemedy(
-		"check its spelling and this machine's name servers, or put an address into --join")
+	remedy := "check its spelling and this machine's name servers, or put an address into --join"
+	if strings.Contains(err, "mDNS") {
+		remedy = "check that the machine is on and runs an mDNS responder such as Avahi, and that the network passes UDP port 5353 both ways; or put an address into --join"
+	}
+	return problem(NameUnresolved, "a name in --join does not resolve: %s", err).withRemedy("%s", remedy)
 }
 
 // Moved returns the finding for a peer that listens on another port because the default port was taken.

@@ -16,3 +16,15 @@ func Named(i net.Interface, names ...string) bool {
 	}
 	return false
 }
+
+// Eligible leaves out loopback unless it is named: other machines have no use for a peer that we know
+// as 127.0.0.1. See choice.loopback for the exceptions. Linux's lo lacks the multicast flag, but can.
+func Eligible(ifi net.Interface, names []string) bool {
+	if ifi.Flags&net.FlagUp == 0 {
+		return false
+	}
+	if len(names) > 0 {
+		return Named(ifi, names...)
+	}
+	return ifi.Flags&net.FlagMulticast != 0 && ifi.Flags&net.FlagLoopback == 0
+}

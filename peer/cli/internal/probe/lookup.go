@@ -35,7 +35,7 @@ func (r *run) lookUp(ctx context.Context) (seeds []seed) {
 			continue
 		}
 		running.Go(func() {
-			resolver := discovery.Resolver{Timeout: lookUpFor}
+			resolver := discovery.Resolver{Timeout: lookUpFor, Interfaces: r.cfg.Interfaces}
 			begun := time.Now()
 			addrs, err := resolver.Resolve(ctx, targets)
 			found[i] = addrs

@@ -51,6 +51,8 @@ type Core struct {
 	Await func(context.Context, iter.Seq[Receipt]) error
 	// Folder is the path of the node's data folder, or empty if it has none.
 	Folder string
+	// Interfaces is Config.Interfaces.
+	Interfaces []string
 	// SyncValues waits until the kept values are on disk. Without a data folder, it returns nil at once.
 	SyncValues func(context.Context) error
 	// SetBytes is the value of --retain-bytes if that flag was given. Otherwise it is the default for a peer without a data

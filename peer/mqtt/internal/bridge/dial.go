@@ -17,6 +17,7 @@ import (
 	"hearsay/internal/core/mqtt/bridging"
 	"hearsay/internal/core/mqtt/lineage"
 	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/discovery/lookup"
 	"hearsay/peer/mqtt/internal/convert"
 	"hearsay/peer/mqtt/internal/gate"
 	"hearsay/peer/mqtt/internal/transport"
@@ -62,6 +63,8 @@ type dialer struct {
 	*bridgeSettings
 	maxPacket int
 	dial      func(ctx context.Context, network, addr string) (net.Conn, error)
+
+	interfaces []string // the peer's interfaces, on which it asks for NAME.local
 
 	aliases []string        // further names of this site; a site has several after parts of its mesh have merged
 	lineage lineage.Lineage // identifies this peer's data folder to the remote broker; zero without a folder
@@ -158,7 +161,7 @@ func (d *dialer) resolve(ctx context.Context) (targets []target, causes []string
 		case p != proxy{}:
 			targets = append(targets, target{Address: a, dialAt: p.hostPort, proxy: p})
 		default:
-			direct, err := lookUp(ctx, a)
+			direct, err := d.lookUp(ctx, a)
 			if err != nil {
 				causes = append(causes, fmt.Sprintf("%v: the name cannot be resolved (%v)", a, err))
 			}
@@ -174,13 +177,13 @@ func (d *dialer) resolve(ctx context.Context) (targets []target, causes []string
 }
 
 // lookUp returns a target for each IP address of a name.
-func lookUp(ctx context.Context, a transport.Address) (targets []target, err error) {
+func (d *dialer) lookUp(ctx context.Context, a transport.Address) (targets []target, err error) {
 	host, port, _ := net.SplitHostPort(a.HostPort) // transport.ParseAddress has validated the address.
 	ctx, cancel := context.WithTimeout(ctx, dialWithin)
 	defer cancel()
-	ips, err := net.DefaultResolver.LookupHost(ctx, host)
+	ips, err := lookup.Host(ctx, host, d.interfaces)
 	for _, ip := range ips[:min(len(ips), maxTargets)] {
-		targets = append(targets, target{Address: a, dialAt: net.JoinHostPort(ip, port)})
+		targets = append(targets, target{Address: a, dialAt: net.JoinHostPort(ip.Unmap().String(), port)})
 	}
 	return targets, err
 }

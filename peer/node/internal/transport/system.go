@@ -13,7 +13,9 @@ import (
 )
 
 // System implements Network with the operating system's TCP and DNS.
-type System struct{}
+type System struct {
+	Interfaces []string // Interfaces are those on which it asks for NAME.local, as in Config.
+}
 
 // silentAfter is the value of TCP_USER_TIMEOUT: the kernel ends a connection if sent data stays unacknowledged for this long.
 // The protocol's own pings normally detect a dead link first. This timeout still works if an event loop is stuck.
@@ -56,11 +58,11 @@ func (System) Dial(ctx context.Context, addr netip.AddrPort) (net.Conn, error) {
 }
 
 // Resolve returns the addresses of a join list. If some names fail to resolve, it still returns the addresses of the others.
-func (System) Resolve(ctx context.Context, join []string) ([]netip.AddrPort, error) {
+func (s System) Resolve(ctx context.Context, join []string) ([]netip.AddrPort, error) {
 	targets, err := discovery.ParseJoin(join)
 	if err != nil {
 		return nil, err
 	}
-	r := discovery.Resolver{Timeout: resolveSlowlyFor}
+	r := discovery.Resolver{Timeout: resolveSlowlyFor, Interfaces: s.Interfaces}
 	return r.Resolve(ctx, targets)
 }
