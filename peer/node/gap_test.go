@@ -43,6 +43,7 @@ func (l *readerLAN) add(edit func(*Config)) *testNode {
 	n := l.start(1+l.started%200, uint64(l.started), func(_ int, c *Config) {
 		c.Retain = l.retain
 		c.Log = l.log.logger()
+		c.Watch = func(Event) {} // So the peer takes over the messages of senders, although it has no subscription.
 		if edit != nil {
 			edit(c)
 		}

@@ -57,6 +57,8 @@ type Node struct {
 	heap       *heap         // garbage and huge pages
 	traceState *traceState   // tracestate and baggage
 
+	takeover takeover // whether senders may leave their messages here
+
 	unseenKeys atomic.Uint64 // messages that had no room for their key
 
 	extensions []func(*Status) // the functions of ExtendStatus; the loop's
@@ -73,7 +75,7 @@ func Start(cfg Config) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	n := &Node{cfg: cfg, perimeter: cfg.perimeter()}
+	n := &Node{cfg: cfg, perimeter: cfg.perimeter(), takeover: newTakeover(&cfg)}
 	n.shell = shell.New(loop.New(loop.Steps{
 		BeginTurn: n.beginTurn, EndTurn: n.endTurn,
 		BeginLeaving: n.beginLeaving, MayEnd: func() bool { return n.sender.HandedOn() }, End: n.lastTurn,
@@ -111,6 +113,7 @@ func Start(cfg Config) (*Node, error) {
 	n.sender = sending.New(n.shell.Loop, n.shell.Mesh, n.cfg.outbox(ids, n.folder.Disk()), cfg.SendOnly, now)
 	n.traceState = &traceState{sender: n.sender, log: cfg.Log}
 	n.makeReaders(now)
+	n.tendTakeover(now)
 
 	n.monitor.Start(now, n.links)
 	n.links.RejoinWhileAlone(n.monitor.AloneSince)
@@ -133,7 +136,7 @@ func (n *Node) makeCore(now time.Time) {
 		n.shell.ID = wire.NewID(rng)
 	}
 	core := mesh.Config{
-		ID: n.shell.ID, Epoch: sending.NewEpoch(), Name: cfg.Name, Port: n.links.Addr().Port(),
+		ID: n.shell.ID, Epoch: sending.NewEpoch(cfg.visitor() && !n.Saves()), Name: cfg.Name, Port: n.links.Addr().Port(),
 		Advertise: n.links.Advertised(), JoinPorts: transport.JoinPorts(cfg.Join), ShortLived: cfg.ShortLived,
 		Links: cfg.Links, Serve: cfg.Serve, Join: len(cfg.Join) > 0, Proven: cfg.Keys != nil,
 		Retain: cfg.Retain, RetainBytes: cfg.RetainBytes, History: cfg.History, SendOnly: cfg.SendOnly,

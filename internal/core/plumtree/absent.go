@@ -183,6 +183,8 @@ func (b *backfill) isEvictedNearby(o *origin, h *journal.Hole) bool {
 type originBrink struct {
 	date  instant
 	until instant // when to compute date again
+
+	sparesMachines bool // only one-shot senders are evicted
 }
 
 // keepsEntry reports whether o is far from being evicted from the table of origins.
@@ -191,9 +193,9 @@ func (b *backfill) keepsEntry(o *origin) bool {
 		return true
 	}
 	if b.now >= b.brink.until {
-		b.brink = originBrink{b.log.OriginBrink(), b.now + suspendedCheckEvery}
+		b.brink = originBrink{b.log.OriginBrink(), b.now + suspendedCheckEvery, b.sparesMachines()}
 	}
-	return o.Published > b.brink.date
+	return o.Published > b.brink.date || b.brink.sparesMachines && !o.oneShot
 }
 
 // evicted reports whether the neighbor has dropped hole h, and has lower retention limits than

@@ -23,6 +23,7 @@ import (
 //   - A peer is short-lived if it only publishes, or stops within its first second. Its own
 //     messages count as sent only when a long-running neighbor has them. It waits until a younger
 //     neighbor has run long enough, and then pings that neighbor.
+//   - A neighbor may decline a short-lived peer's own messages. Its answers then confirm none.
 //   - Flush asks for the same confirmation without stopping.
 //   - A peer that waits for commits needs more than a PONG for its own messages (commit.go).
 type handoff struct {
@@ -47,6 +48,7 @@ type handoffLink struct {
 	safe         journal.Place // The neighbor has the log up to safe, and will hand it over if it stops.
 	lacksHistory bool          // The neighbor may lack history that we have.
 	stopping     bool          // The neighbor has announced that it is shutting down.
+	declines     bool          // The neighbor does not take over our own messages.
 	longRunning  bool
 	commit       commitLink
 }
@@ -152,10 +154,10 @@ func (h *handoff) onDone(l *link, done bool) {
 // confirm counts our own messages that the neighbor on l has acknowledged as confirmed, if that
 // neighbor is long-running.
 func (h *handoff) confirm(l *link) {
-	if !h.mayConfirm(l) {
+	n := &l.handoff
+	if n.declines || !h.mayConfirm(l) {
 		return
 	}
-	n := &l.handoff
 	h.heard = max(h.heard, n.acknowledged())
 	copying := n.lacksHistory && l.since() > 0
 	if n.longRunning && !copying {
@@ -176,6 +178,9 @@ func (h *handoff) done() bool {
 func (h *handoff) takesOver(l *link) bool {
 	n := &l.handoff
 	if l.sender || n.safe.Before(h.end) || n.lacksHistory || !h.mayConfirm(l) {
+		return false
+	}
+	if n.declines && h.unsent() > 0 {
 		return false
 	}
 	return !h.shortLived || n.longRunning || n.stopping

@@ -65,6 +65,14 @@ func (t *Tree) Answers(conn wire.Conn, leaving bool) {
 	}
 }
 
+// NeighborDeclines records whether the neighbor on conn declines to take over this peer's own messages.
+func (t *Tree) NeighborDeclines(conn wire.Conn, declines bool) {
+	if l := t.link(conn); l != nil {
+		l.handoff.declines = declines
+		t.handoff.confirm(l)
+	}
+}
+
 // HandedOn reports whether this peer may stop, because a neighbor that outlives it has all messages that it is responsible
 // for.
 func (t *Tree) HandedOn() bool { return t.handoff.done() }

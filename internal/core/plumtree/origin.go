@@ -16,6 +16,7 @@ import (
 //     in all. An origin with a seat is not evicted to make room, even after its link has closed.
 //   - At a peer with a disk, days of short-lived senders can fill the table. Such a peer evicts the
 //     origin whose last message is oldest (origin_age.go).
+//   - One-shot senders are evicted before machines (origin_one_shot.go).
 //   - An origin is forgotten after three retention windows of silence. Only its high-water mark is kept, to reject
 //     duplicates. Three windows are needed because a neighbor may receive the last message one window after us, and announce
 //     it for a second one. The third allows for slow clocks.
@@ -43,6 +44,7 @@ type origin struct {
 	taken     int     // how many messages have raised Upto
 	seats     *int    // the counter of the link that reserved this entry; nil if the entry is not reserved
 	forgotten bool
+	oneShot   bool // caches ID.IsOneShot
 
 	firstDelivered uint64 // the lowest number that was counted as delivered; 0 if none was
 
@@ -53,7 +55,6 @@ type origin struct {
 // table holds the index and the limits of the origin table. The list of origins itself is shared.origins.
 type table struct {
 	byName  map[wire.Origin]*origin
-	room    int     // the maximum number of origins
 	seated  int     // the number of origins with a reserved entry
 	scale   int     // divides the limits; 1 except in simulations
 	sweepAt instant // when to scan next for expired messages and silent origins
@@ -85,6 +86,7 @@ func (t *Tree) meet(name wire.Origin, publisher string) *origin {
 		t.makeRoom()
 	}
 	o := &origin{Origin: journal.Origin{ID: name, Name: publisher, Published: unknown, RumorAt: unknown}, movedAt: t.now}
+	o.oneShot = name.IsOneShot()
 	t.log.Meet(&o.Origin)
 	for _, l := range t.links {
 		// Double the capacity. append grows large slices in small steps, and would copy them many times in one turn.
@@ -134,9 +136,13 @@ func (o *origin) lastPublished() instant {
 // fewest messages. In a tie it returns the one whose last message is oldest. It avoids this peer's own earlier origins if it
 // can.
 func (t *Tree) drawLeast() (least *origin) {
+	sparesMachines := t.sparesMachines()
 	for i := 0; i < roomDraws || least == nil; i++ {
 		o := t.origins[t.rng.IntN(len(t.origins))]
 		if o == t.self || o.seats != nil || i < roomDraws && o.Own {
+			continue
+		}
+		if sparesMachines && t.isMachineWithMessages(o) {
 			continue
 		}
 		if least == nil || t.mattersLess(o, least) {

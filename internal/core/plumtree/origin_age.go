@@ -65,7 +65,7 @@ func (t *Tree) offeredOrigin(l *link, number int) *origin {
 }
 
 // oldestEvictable returns the origin to evict from a full table, and the date of its last known
-// message. That is the origin whose last message is oldest.
+// message. That is the origin whose last message is oldest, except that one-shot senders go first.
 //
 // Each link reserves entries for the first origins that it names, so that a flood of invented
 // origins on one link cannot evict those of the others. Such an origin is spared until its last
@@ -73,6 +73,7 @@ func (t *Tree) offeredOrigin(l *link, number int) *origin {
 // of old messages are not promised that eighth, so they lose nothing that they rely on.
 func (t *Tree) oldestEvictable() (oldest *origin, date instant) {
 	nearlyExpired := t.now - t.cfg.Retain + t.cfg.Retain/8
+	sparesMachines := t.sparesMachines()
 	date = never
 	for _, o := range t.origins {
 		if o == t.self || o.lastPublished() >= date {
@@ -81,6 +82,7 @@ func (t *Tree) oldestEvictable() (oldest *origin, date instant) {
 		_, published := t.atStake(o)
 		published = max(published, o.lastPublished())
 		spared := o.seats != nil && (o.Upto == 0 || published >= nearlyExpired)
+		spared = spared || sparesMachines && t.isMachineWithMessages(o)
 		if published < date && !spared {
 			oldest = o
 			date = published

@@ -34,6 +34,7 @@ type shared struct {
 
 	log     journal.Log
 	origins []*origin // origins is in order of discovery. It is a slice, so that the order of frames is deterministic.
+	room    int       // room is the maximum number of origins.
 	self    *origin   // self is the origin of the messages that this peer publishes.
 	links   []*link   // links is in the order in which the links came up.
 

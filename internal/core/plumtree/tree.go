@@ -60,11 +60,12 @@ func New(cfg Config, rng *rand.Rand) *Tree {
 		shared: shared{
 			cfg:   cfg,
 			rng:   rng,
+			room:  maxOrigins,
 			spans: rand.New(rand.NewPCG(rng.Uint64(), rng.Uint64())),
 			log:   journal.New(cfg.Started, cfg.RetainBytes, cfg.Retain),
 			stats: Stats{Dropped: map[string]uint64{}, Limits: map[string]uint64{}},
 		},
-		table: table{evictedUpto: unknown, byName: map[wire.Origin]*origin{}, room: maxOrigins, scale: 1},
+		table: table{evictedUpto: unknown, byName: map[wire.Origin]*origin{}, scale: 1},
 		epoch: epoch{beginsAt: -renewEvery},
 
 		advancedTo: cfg.Started,

@@ -116,14 +116,14 @@ func (g *Log) dropExpired(s *Saved, did *Restored) []*savedRun {
 	})
 }
 
-// dropExcessOrigins limits the number of publishers to room, and returns those that published most
-// recently. For each of the others, the log remembers only the last sequence number.
+// dropExcessOrigins limits the number of publishers to room, and returns those that remain.
+// For each of the others, the log remembers only the last sequence number.
 func (g *Log) dropExcessOrigins(s *Saved, runs []*savedRun, room int, did *Restored) []*savedRun {
 	slices.SortFunc(runs, func(a, b *savedRun) int {
 		return cmp.Or(cmp.Compare(a.last().published, b.last().published), cmp.Compare(a.id, b.id))
 	})
-	extra := max(len(runs)-room, 0)
-	for _, run := range runs[:extra] {
+	kept, excess := splitExcess(runs, room)
+	for _, run := range excess {
 		g.leaveOut(s, run, run.messages)
 		did.Forgotten += len(run.messages)
 		o := &Origin{ID: run.id}
@@ -132,7 +132,7 @@ func (g *Log) dropExcessOrigins(s *Saved, runs []*savedRun, room int, did *Resto
 		o.Published = run.last().published
 		g.Forget(o)
 	}
-	return runs[extra:]
+	return kept
 }
 
 // restore appends a saved message to the log. It leaves o.holes in ascending order, which

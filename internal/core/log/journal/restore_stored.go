@@ -50,13 +50,13 @@ func (g *Log) restoreStored(saved *Saved, table Table) Restored {
 	s.noteExpired(g.store.view(), found)
 
 	did := Restored{Expired: s.catalog.Expired}
-	for i, f := range found {
+	kept, excess := splitExcess(found, table.Room)
+	for _, f := range excess {
+		did.Forgotten += int(f.stock.Count(1, f.Upto))
+		g.forgetSaved(f.ID, f.Upto, f.Published)
+	}
+	for _, f := range kept {
 		count := int(f.stock.Count(1, f.Upto))
-		if len(found)-i > table.Room { // keep only the origins that published most recently
-			did.Forgotten += count
-			g.forgetSaved(f.ID, f.Upto, f.Published)
-			continue
-		}
 		did.Holes += s.restoreOrigin(table.Meet(f.ID, f.Name), f)
 		did.Messages += count
 		did.Publishers++

@@ -80,8 +80,12 @@ func place(a netip.AddrPort, n uint32) uint32 {
 
 // Announcement is what this peer would announce of itself now, without a trace context.
 func (o *Overlay) Announcement() wire.Announcement {
+	slots := o.Slots()
+	if o.isDeclinedByAll() { // A full peer answers only a sender, and referrals seldom name it.
+		slots = wire.Slots{}
+	}
 	return wire.Announcement{
-		ID: o.cfg.ID, Name: o.cfg.Name, Port: o.cfg.Port, Slots: o.Slots(),
+		ID: o.cfg.ID, Name: o.cfg.Name, Port: o.cfg.Port, Slots: slots,
 		Root: o.root.id, RootSeq: o.root.seq, Seeking: o.Seeking(), Leaving: o.leaving,
 	}
 }

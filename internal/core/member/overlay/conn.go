@@ -60,6 +60,8 @@ type conn struct {
 	swap     bool      // when it comes up and no slot is free, we give up another link for it
 	asSender bool      // we dialled it without slots, so the far side serves it beside its links (sender.go)
 
+	declinesOurs bool // the neighbor does not take over our messages (decline.go)
+
 	link
 }
 

@@ -268,6 +268,9 @@ func (o *Overlay) missed(c *conn, reason wire.Reason, outcome string) {
 			o.refusals++
 			p.free = 0
 		}
+		if reason == wire.ReasonFull && o.cfg.SendOnly {
+			p.tries = 0 // It has room for a sender as soon as it opens a reader, or another sender leaves.
+		}
 		o.retry(p, reason == wire.ReasonVersion)
 		o.suspect(p, true)
 	}
@@ -295,6 +298,9 @@ func (o *Overlay) retry(p *peer, dead bool) {
 func (o *Overlay) Seeking() bool {
 	if o.cfg.SendOnly {
 		return !o.leaving && o.degree() == 0
+	}
+	if o.isDeclinedByAll() {
+		return !o.leaving
 	}
 	// Two neighbors are the least: a peer with one is alone when that one dies. So it seeks even if only strangers are left,
 	// which may be peers of ours that have started again.

@@ -45,6 +45,9 @@ type Overlay struct {
 	fleeting bool       // and this ordinary peer has run for less than shortLivedUptime
 	leaving  bool
 
+	declinesSenders bool // see DeclineSenders
+	handsOver       bool // see HandsOver
+
 	conns    []*conn   // oldest first; see forget
 	last     wire.Conn // the newest name of a connection
 	in, out  int       // links by direction. Invariant: in <= Serve, out <= Links

@@ -36,7 +36,7 @@ func (o *Overlay) takesLinks() bool { return !o.cfg.SendOnly && !o.cfg.ShortLive
 // judgeSender accepts or refuses the incoming connection c from a publish-only peer.
 func (o *Overlay) judgeSender(c *conn) {
 	o.sayHello(c)
-	if o.stopping || !o.roomForSender(c) {
+	if o.stopping || o.declinesSenders || !o.roomForSender(c) {
 		o.refer(c, wire.ReasonFull, o.referral(c.peer, nil))
 		return
 	}
@@ -98,6 +98,10 @@ func (o *Overlay) receiveFromSender(c *conn, f *wire.Frame) bool {
 // seekLongLivedNeighbor replaces one link if this peer and all its neighbors are stopping. Short-lived programs that start
 // together fill their slots with each other, but each needs a long-running neighbor to hand its messages to.
 func (o *Overlay) seekLongLivedNeighbor() {
+	if o.isDeclinedByAll() {
+		o.seekAcceptingPeer()
+		return
+	}
 	if !o.stopping {
 		return
 	}
@@ -112,10 +116,11 @@ func (o *Overlay) seekLongLivedNeighbor() {
 	}
 }
 
-// mayDialAsSender reports whether to dial p as a publish-only peer. We do so if we are stopping within our first second, and p
-// has no free slot or has recently refused us.
+// mayDialAsSender reports whether to dial p as a publish-only peer. We do so if p has no free slot or has recently refused
+// us, and we are stopping within our first second or all neighbors decline our messages.
 func (o *Overlay) mayDialAsSender(p *peer) bool {
-	return o.fleeting && !p.dead && (p.free == 0 || p.resume > o.present)
+	isFull := p.free == 0 || p.resume > o.present
+	return isFull && !p.dead && (o.fleeting || o.isDeclinedByAll())
 }
 
 // senderDown handles the end of a connection from a publish-only peer.

@@ -154,6 +154,9 @@ func (m *Monitor) whyAlone() []doctor.Finding {
 		if f.Cause == doctor.NobodyHeard && (m.cfg.SendOnly || m.cfg.ShortLived) {
 			f.Remedy = doctor.StartAPeer // The usual remedy allows for the first peer of a mesh.
 		}
+		if f.Cause == doctor.NoSlot && m.cfg.SendOnly { // A sender needs no slot, so --serve is no remedy.
+			f.Remedy = "a Go program takes a sender's messages only if it has Data, Roster or an open reader; " + doctor.StartAPeer
+		}
 	}
 	return found
 }

@@ -18,7 +18,7 @@ import (
 // onceListener starts a peer, and returns it with the arguments that send to it.
 func onceListener(t *testing.T) (*node.Node, []string) {
 	t.Helper()
-	n, err := node.Start(node.Config{Name: "listener", Listen: nodetest.Addr(t), NoMulticast: true})
+	n, err := node.Start(node.Config{Name: "listener", Roster: true, Listen: nodetest.Addr(t), NoMulticast: true})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -47,7 +47,7 @@ func TestSendOnceHasTheTraceThatItPrints(t *testing.T) {
 	collector.RegisterTraceServiceServer(server, spans)
 	go func() { _ = server.Serve(l) }()
 	defer server.Stop()
-	listener, err := node.Start(node.Config{Name: "listener", Listen: nodetest.Addr(t), NoMulticast: true})
+	listener, err := node.Start(node.Config{Name: "listener", Roster: true, Listen: nodetest.Addr(t), NoMulticast: true})
 	if err != nil {
 		t.Fatal(err)
 	}
