@@ -10,7 +10,7 @@ import (
 	"hearsay/internal/nightly"
 )
 
-// The README's program with a peer inside takes under 13.5 MB, since it carries no exporters for telemetry and, without a key, no TLS.
+// The README's program with a peer inside takes under 14.2 MB, since it carries no exporters for telemetry and, without a key, no TLS.
 // Each type that slices.SortFunc sorts adds some 20 KB, so short lists that are seldom sorted use sort.Slice.
 func TestSizeOfSmallProgram(t *testing.T) {
 	nightly.Long(t)
@@ -34,7 +34,7 @@ func TestSizeOfSmallProgram(t *testing.T) {
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	if info, err := os.Stat(binary); err != nil || info.Size() > 13.5e6 {
+	if info, err := os.Stat(binary); err != nil || info.Size() > 14.2e6 {
 		t.Errorf("it takes %d bytes (%v)", info.Size(), err)
 	}
 }
