@@ -189,11 +189,12 @@ paths:
         - $ref: "#/components/parameters/header"
         - {name: timeout, in: query, description: "The request's time to live, from 1ms to 30s", schema: {type: string, default: 2s}}
         - {name: all, in: query, description: "Wait for the whole time, and not only for the first answer", schema: {type: boolean, default: false}}
+        - {name: failures, in: query, description: "Add lines that are no messages: one with the field failure for each failure of a responder, and a last one with the field error if the request has failed", schema: {type: boolean, default: false}}
         - $ref: "#/components/parameters/traceparent"
       requestBody: {$ref: "#/components/requestBodies/payload"}
       responses:
         "200":
-          description: A line for each answer
+          description: A line for each answer. Without the parameter failures, the trailer Hearsay-Failed names the responders that have failed
           content:
             application/x-ndjson:
               schema: {$ref: "#/components/schemas/Message"}

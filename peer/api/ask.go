@@ -11,7 +11,6 @@ import (
 
 	"hearsay/internal/core/wire"
 	"hearsay/internal/units"
-	"hearsay/peer/internal/diag/unanswered"
 	"hearsay/peer/node"
 )
 
@@ -41,17 +40,17 @@ func (s *Server) stay(w http.ResponseWriter, r *http.Request) (leave func(), ok 
 }
 
 // ask serves POST /ask, which publishes a request and streams the replies. It writes the HTTP
-// status only after the first reply has arrived, so that it can still respond with 504 if none
-// arrives.
+// status only with the first line, so that it can still respond with 504 if no reply arrives.
 func (s *Server) ask(w http.ResponseWriter, r *http.Request) {
 	query, queryErr := strictQuery(r)
 	post, postErr := postOf(query)
 	all, allErr := bareSwitch(query, "all")
+	failures, failuresErr := bareSwitch(query, "failures")
 	timeout, timeoutErr := queryTimeout(query, node.DefaultAskFor)
 	// A request must not have an idempotency key. Copy the header anyway, so that CheckRequest
 	// reports it.
 	post.Key = r.Header.Get("Idempotency-Key")
-	if err := cmp.Or(queryErr, postErr, allErr, timeoutErr, post.CheckRequest()); err != nil {
+	if err := cmp.Or(queryErr, postErr, allErr, failuresErr, timeoutErr, post.CheckRequest()); err != nil {
 		fail(w, http.StatusBadRequest, err.Error())
 		return
 	}
@@ -77,24 +76,16 @@ func (s *Server) ask(w http.ResponseWriter, r *http.Request) {
 	}
 	defer answers.Close()
 	setWarning(w, plusWarning(r), encodingWarning(r), charsetWarning(r))
-	m, err := answers.Next()
-	if errors.Is(err, context.DeadlineExceeded) {
-		why := "; check that a responder listens, or allow more time; a slow one may still have started"
-		if known, ok := errors.AsType[*unanswered.Error](err); ok {
-			why = ": " + known.Why + "; the request may still have had an effect"
+	out := &askResponse{w: w, server: s, withFailures: failures}
+	if failures {
+		answers.OnFailure = func(f node.Failure) {
+			if !out.report(askReport{Failure: &f}) {
+				answers.Close()
+			}
 		}
-		fail(w, http.StatusGatewayTimeout, fmt.Sprintf("no answer on %q within %v%s (trace %s)", post.Topic, timeout, why, answers.Request.TraceID()))
-		return
 	}
-	if err != nil {
-		fail(w, http.StatusServiceUnavailable, "the request may have been delivered: "+err.Error())
-		return
-	}
-	out := beginLines(w, false)
-	for writeLine(out, ToMessageAt(s.node, &m)) && out.flush() && all {
-		if m, err = answers.Next(); err != nil {
-			return
-		}
+	if err := out.copy(answers, all); err != nil {
+		out.end(err, post.Topic, timeout, answers.Request.TraceID())
 	}
 }
 

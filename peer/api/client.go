@@ -175,7 +175,8 @@ type Refusal struct {
 func (r *Refusal) Error() string { return r.text }
 
 // Unwrap returns [node.ErrIncomplete] if the peer lacks values, [errors.ErrUnsupported] if it lacks the route or a
-// parameter of the request, as a peer of an earlier release may, and else nil or an error that is not exported.
+// parameter of the request, as a peer of an earlier release may, a [*node.FailureError] if responders have failed,
+// and else nil or an error that is not exported.
 func (r *Refusal) Unwrap() error { return r.cause }
 
 func (c *Client) refusal(resp *http.Response, body []byte) error {

@@ -7,8 +7,10 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"iter"
+	"maps"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -67,7 +69,7 @@ func (c *Client) begin(ctx context.Context, method, target string, body []byte, 
 }
 
 // readLine decodes the next non-empty line. The error is io.EOF if the peer has ended the stream normally.
-func readLine[T streamed | node.MemberList | []Token](l *lineReader) (line T, err error) {
+func readLine[T streamed | askLine | node.MemberList | []Token](l *lineReader) (line T, err error) {
 	defer l.silence.Stop()
 	for {
 		l.silence.Reset(silentFor)
@@ -93,6 +95,9 @@ type AskOptions struct {
 	Timeout time.Duration
 	// All makes Ask collect replies until the timeout, instead of stopping at the first.
 	All bool
+	// Failures makes Ask yield each failure as soon as a responder reports it, as an error of the type *node.Failure. Such an
+	// error does not end the iteration.
+	Failures bool
 	// Traceparent makes the request part of a trace, if it is valid.
 	Traceparent string
 }
@@ -100,6 +105,9 @@ type AskOptions struct {
 // Ask publishes a request with the topic, headers and text of post, and yields the replies. The request is sent when the
 // iteration begins. Ask yields at least one reply or an error, and an error ends the iteration. If no reply arrives in time,
 // the error is a *Refusal with status 504. Ask refuses the other fields of post, except Transient.
+//
+// If responders have failed, the error wraps a *node.FailureError. Without All, it comes as soon as a consumer group has failed.
+// With All, it comes after the timeout, even if other responders have replied.
 func (c *Client) Ask(ctx context.Context, post node.Post, options AskOptions) iter.Seq2[Message, error] {
 	query := queryOf(&node.Post{Topic: post.Topic, Headers: post.Headers})
 	query.Set("timeout", cmp.Or(options.Timeout, node.DefaultAskFor).String())
@@ -109,19 +117,61 @@ func (c *Client) Ask(ctx context.Context, post node.Post, options AskOptions) it
 			yield(Message{}, err)
 			return
 		}
-		l, err := c.open(ctx, http.MethodPost, "/ask", query, post.Text, options.Traceparent)
+		l, err := c.openAsk(ctx, query, post.Text, options.Traceparent)
 		if err != nil {
 			yield(Message{}, err)
 			return
 		}
 		defer l.close()
-		for {
-			m, err := readLine[Message](l)
-			if errors.Is(err, io.EOF) || !yield(m, err) || err != nil {
+		for answered := false; ; {
+			line, err := readLine[askLine](l)
+			switch {
+			case errors.Is(err, io.EOF):
 				return
+			case err != nil || line.Error != "":
+				yield(Message{}, cmp.Or(err, c.askError(&line.askReport, answered)))
+				return
+			case line.Failure != nil:
+				if options.Failures && !yield(Message{}, line.Failure) {
+					return
+				}
+			default:
+				answered = true
+				if !yield(line.Message, nil) {
+					return
+				}
 			}
 		}
 	}
+}
+
+// askLine is a line of the response to POST /ask: either a reply or a report.
+type askLine struct {
+	Message
+	askReport
+}
+
+// openAsk publishes a request, and asks for the responders' failures if the peer can report them.
+func (c *Client) openAsk(ctx context.Context, query url.Values, text []byte, traceparent string) (*lineReader, error) {
+	withFailures := maps.Clone(query)
+	withFailures.Set("failures", "true")
+	l, err := c.open(ctx, http.MethodPost, "/ask", withFailures, text, traceparent)
+	if errors.Is(err, errors.ErrUnsupported) { // The peer has published nothing.
+		return c.open(ctx, http.MethodPost, "/ask", query, text, traceparent)
+	}
+	return l, err
+}
+
+// askError converts the last line of a request that has failed.
+func (c *Client) askError(last *askReport, answered bool) error {
+	var failed error
+	if len(last.Failures) > 0 {
+		failed = &node.FailureError{Failures: last.Failures}
+	}
+	if answered && failed != nil {
+		return failed
+	}
+	return &Refusal{Status: last.Status, text: fmt.Sprintf("the peer at %s: %s", c.where(), last.Error), cause: failed}
 }
 
 // Reply answers request with the headers and the text of post. traceparent is the parent span of the reply. If it is empty,

@@ -30,7 +30,7 @@ type lineWriter struct {
 
 // streamed lists the types that a lineWriter can write as lines.
 type streamed interface {
-	Message | Token | PresenceEvent | waitLine
+	Message | Token | PresenceEvent | waitLine | askReport
 }
 
 func beginLines(w http.ResponseWriter, events bool) *lineWriter {

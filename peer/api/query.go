@@ -26,7 +26,7 @@ var parameters = map[string][]string{
 
 	"/readers":  {"name", "match", "kind", "idle_for"},
 	"/import":   {"transient", "ttl", "copies", "keyed"},
-	"/ask":      {"topic", "header", "all", "timeout"},
+	"/ask":      {"topic", "header", "all", "failures", "timeout"},
 	"/members":  {"timeout"},
 	"/presence": {"name", "watch", "keepalive", lastEventParameter},
 	"/values":   {"topic"},

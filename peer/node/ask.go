@@ -45,13 +45,16 @@ var errReceivesNothing = errors.New("a node with SendOnly receives nothing, so i
 type Answers struct {
 	// Request is the receipt of the published request, with its message ID and trace ID.
 	Request Receipt
+	// OnFailure, if set, is called as soon as a responder reports a failure. It runs inside Next or All, so set it before
+	// you read.
+	OnFailure func(Failure)
 
 	ctx    context.Context
 	cancel context.CancelFunc
 	sub    *Subscription
 
 	notices  string // the topic on which responders report failures
-	failures unanswered.Failures
+	failures failures
 	answered bool
 	loopErr  error // the error that ended the last loop over All
 }
@@ -159,52 +162,67 @@ func (v *services) publishRequest(a *Answers, p *Post, deadline time.Time) error
 
 // Next waits for the next answer. It returns the context's error when the context ends or the request times out, and ErrClosed
 // when the node is closed. Use errors.Is: if no answer arrived in time, the error is wrapped with any known cause, such as a
-// responder's failure.
+// [*FailureError].
+//
+// If a consumer group fails before any answer has arrived, Next returns that error immediately, because no other member gets
+// the request. You can call Next again to wait for responders outside that group.
 func (a *Answers) Next() (Message, error) {
-	for m := range a.All() {
+	for m := range a.read(true) {
 		return m, nil
 	}
 	return Message{}, a.loopErr
 }
 
-// whyNone returns the likely reason why no answer has arrived. It returns "" if an answer has arrived, or if no reason is
-// known.
-func (a *Answers) whyNone() string {
-	if a.answered {
-		return ""
-	}
-	if why := a.failures.Why(); why != "" {
-		return why
-	}
-	return a.sub.reading.monitor.WhyNoResponder()
-}
-
 // All iterates over the answers until the request times out. You can break out of the loop and call All again to continue.
 // It yields every answer that arrived before the context ended. Check [Answers.Err] after the loop.
-func (a *Answers) All() iter.Seq[Message] {
+func (a *Answers) All() iter.Seq[Message] { return a.read(false) }
+
+// read iterates over the answers. If onlyFirst is set, a consumer group's failure can end the iteration.
+func (a *Answers) read(onlyFirst bool) iter.Seq[Message] {
 	return func(yield func(Message) bool) {
 		a.loopErr = nil
 		for m := range a.sub.iterate(a.ctx, true) {
-			if m.Topic == a.notices {
-				a.failures.Add(m.Name, m.Text)
+			if m.Topic != a.notices {
+				a.answered = true
+				a.failures.noteAnswer(&m)
+				if !yield(m) {
+					return
+				}
 				continue
 			}
-			a.answered = true
-			if !yield(m) {
+			failure := a.failures.add(&m)
+			if a.OnFailure != nil {
+				a.OnFailure(failure)
+			}
+			if onlyFirst && !a.answered && failure.Group != "" && !failure.Retries {
+				a.loopErr = &unanswered.GroupError{Cause: a.failures.err()}
 				return
 			}
 		}
-		a.loopErr = cmp.Or(unanswered.Explain(a.ctx, a.whyNone), ErrClosed)
+		a.loopErr = cmp.Or(a.explainEnd(), ErrClosed)
 	}
 }
 
+// explainEnd returns why the context has ended. If no answer has arrived in time, it adds the likely reason.
+func (a *Answers) explainEnd() error {
+	if a.answered {
+		return context.Cause(a.ctx)
+	}
+	failed := a.failures.err()
+	if failed == nil || a.ctx.Err() != context.DeadlineExceeded {
+		return unanswered.Explain(a.ctx, a.sub.reading.monitor.WhyNoResponder)
+	}
+	return &unanswered.Error{Deadline: context.Cause(a.ctx), Why: failed.Error(), Cause: failed}
+}
+
 // Err returns the error that ended the last loop over [Answers.All], as [Answers.Next] would. It
-// returns nil if the caller left the loop. It also returns nil if the request timed out after at
-// least one answer, because that is how a loop over all answers normally ends.
+// returns nil if the caller left the loop. A loop over all answers normally ends with the timeout.
+// So if there was an answer, Err then returns a [*FailureError] if another responder has failed,
+// and otherwise nil.
 func (a *Answers) Err() error {
 	timedOut := a.ctx.Err() == context.DeadlineExceeded && a.loopErr != ErrClosed
-	if timedOut && a.answered {
-		return nil
+	if timedOut && a.answered && a.loopErr != nil {
+		return a.failures.err()
 	}
 	return a.loopErr
 }
@@ -225,7 +243,9 @@ func ReplyTopic(headers []Header) string {
 // trace. If a responder queues requests, it should check [Node.TimeLeft] before it starts to work on one.
 //
 // To report a failure to a caller of Ask, a responder sends the reason as a transient message. Its topic is the [ReplyTopic]
-// followed by "/failed". This message does not count as an answer, but appears in the error of [Answers.Next].
+// followed by "/failed". This message does not count as an answer, and becomes a [Failure]. A member of a consumer group adds
+// the header "consumer-group" with the group's name, which ends the caller's wait. A responder that will try again adds the
+// header "retry" with the value "true".
 func (n *Node) Reply(ctx context.Context, request *Message, p Post) (Receipt, error) {
 	if p.Topic != "" || p.Keep || p.Key != "" {
 		return Receipt{}, fmt.Errorf("%w: an answer has the topic that its request names, is not kept and has no id", ErrBadPost)

@@ -32,7 +32,7 @@ type AskCmd struct {
 	target.Peer
 	Topic   cmdflag.ExactTexts `short:"t" env:"-" help:"The request's topic, such as till/3/drawer." placeholder:"TOPIC"`
 	Header  cmdflag.ExactTexts `env:"-" help:"A header of the request. May be repeated." placeholder:"KEY=VALUE"`
-	All     bool               `env:"-" help:"Print every answer that arrives within --timeout, and not only the first."`
+	All     bool               `env:"-" help:"Print every answer that arrives within --timeout, and not only the first. Exit 1 if any responder fails."`
 	Timeout time.Duration      `env:"-" default:"2s" help:"How long to wait for an answer, at most 30s. After this time the request expires, so no responder begins to handle it. Default: ${default}." placeholder:"DURATION"`
 	JSON    bool               `name:"json" help:"Print each answer as a line of JSON."`
 	Raw     bool               `env:"-" help:"Print only the answer, byte for byte. If the text is -, also send standard input byte for byte. It cannot be combined with --all."`
@@ -64,11 +64,20 @@ func saysWhyAlone(err error) bool { return strings.Contains(err.Error(), doctor.
 
 // ask prints the answers as they come. It returns the request's trace, if the request was published.
 func (c *AskCmd) ask(client *api.Client, post node.Post, s *iostreams.Streams) (trace string, err error) {
-	options := api.AskOptions{Timeout: c.Timeout, All: c.All, Traceparent: os.Getenv("TRACEPARENT")}
+	options := api.AskOptions{Timeout: c.Timeout, All: c.All, Failures: true, Traceparent: os.Getenv("TRACEPARENT")}
+	answers := 0
 	for answer, err := range client.Ask(traces.OfCaller(), post, options) {
+		if failure, ok := errors.AsType[*node.Failure](err); ok {
+			s.Sayf("%v", failure)
+			continue
+		}
+		if failed, ok := errors.AsType[*node.FailureError](err); ok && answers > 0 {
+			return trace, fmt.Errorf("%d of %d responders failed; see their logs", len(failed.Failures), len(failed.Failures)+answers)
+		}
 		if err != nil {
 			return cmp.Or(trace, unansweredTrace(err)), err
 		}
+		answers++
 		trace = cmp.Or(trace, answer.TraceID)
 		if err := iostreams.WriteLines(s.Out, c.format(&answer)); err != nil {
 			return trace, err
@@ -127,5 +136,5 @@ func (c *AskCmd) format(answer *api.Message) []byte {
 		return line.Bytes()
 	}
 	text := bytes.TrimSuffix(bytes.TrimSuffix(answer.Payload(), []byte("\n")), []byte("\r"))
-	return display.AppendLine(nil, &node.Message{Name: answer.Name, Text: text})
+	return display.AppendLine(nil, &node.Message{Name: cmp.Or(answer.From.Name, answer.Name), Text: text})
 }
