@@ -41,6 +41,7 @@ type Command struct {
 	MaxAttempts int           // a message is discarded after this many attempts; 0 means no limit
 	DeadLetter  string        // the topic for discarded messages; empty for none
 	Reply       bool          // the command's output is sent as the reply to a request
+	Parallel    int           // how many commands may run at a time for transient requests; 0 means 1
 	Tracer      Tracer        // gets a span for each attempt; may be nil
 }
 

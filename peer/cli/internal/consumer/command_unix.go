@@ -54,6 +54,8 @@ func (s *shell) start(cmd *exec.Cmd, done func()) (*process, error) {
 		return nil, err
 	}
 	cmd.ExtraFiles = []*os.File{waiting}
+	closeTerminal := detachTerminal(cmd)
+	defer closeTerminal()
 	err = startChild(cmd)
 	_ = waiting.Close() // the child has its own copy of the descriptor
 	if err == nil {

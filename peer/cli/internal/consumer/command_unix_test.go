@@ -58,7 +58,7 @@ func TestThePayloadIsWholeBeforeTheCommandBegins(t *testing.T) {
 
 func TestNothingRunsIfTheReaderDiesBeforeTheRelease(t *testing.T) {
 	h, out := newHandler(t, "", Command{Line: "echo ran"})
-	p, err := h.command.start(&h.shell, &api.Message{ID: "m"}, nil, 1, "", h.command.Stdout, nil)
+	p, err := h.command.start(h.shell, &api.Message{ID: "m"}, nil, 1, "", h.command.Stdout, nil)
 	must(t, err)
 	p.abandon()
 	p.close()

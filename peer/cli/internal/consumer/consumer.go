@@ -123,6 +123,9 @@ func New(cfg Config) (*Consumer, error) {
 	}
 	if cfg.Command != nil {
 		c.handler = &handler{command: cfg.Command, conn: c.conn, latest: cfg.Latest, log: cfg.Log, failed: c.fail}
+		if cfg.Group != nil {
+			c.handler.group = cfg.Group.Name
+		}
 		c.expiry = &c.handler.expiry
 		c.handler.attempts, err = openAttempts(cfg.Store.Path(), cfg.Log)
 	}
@@ -185,6 +188,9 @@ func (c *Consumer) Run(ctx context.Context) error {
 
 // report starts reporting the consumer's progress in a feed to the peer.
 func (c *Consumer) report(feed *api.Feed) {
+	if c.handler != nil {
+		c.handler.feed = feed
+	}
 	if c.cfg.Group == nil {
 		c.reporter = startReporter(feed, c.taken, c.standIn())
 		return

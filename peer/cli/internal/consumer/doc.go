@@ -15,8 +15,10 @@
 //	command.go      one attempt's process and timeout; payload.go and environment.go supply its input
 //	large_payload.go fetches the parts of a large MQTT payload, or discards its message
 //	guard_unix.go   a watchdog that kills the command if the reader dies; family_linux.go finds the command's descendants
-//	stderr.go       forwards the command's standard error, and remembers its last line
+//	tap.go          reads the command's standard error and its reply, and leaves the pipes to its background jobs
+//	terminal_unix.go takes the terminal away from the command, so that a prompt fails
 //	reply.go        --reply: sends the command's output as the reply to a request
+//	parallel.go     --parallel: runs the commands of several requests at a time
 //	trace.go        the span of an attempt
 //	reap_linux.go   reaps orphans when the reader is a container's first process
 //	latest.go       --latest: detects that a value has been replaced

@@ -60,7 +60,7 @@ func (g *guard) start() error {
 	return nil
 }
 
-// watch sends the process group of the next command to the guard. It restarts the guard if the guard was killed.
+// watch sends the process group of the next command to the guard. It starts the guard if that is not running.
 func (g *guard) watch(group int) error {
 	if _, err := fmt.Fprintln(g.input, group); err == nil {
 		return nil

@@ -45,8 +45,11 @@ type handler struct {
 	log      *slog.Logger
 	failed   func(*api.Message, string) // called with the reason when an attempt fails
 	attempts *attempts
-	member   *member // counts the attempts of all members of a consumer group; nil outside one
-	shell    shell
+	member   *member   // counts the attempts of all members of a consumer group; nil outside one
+	group    string    // the name of the consumer group, if any
+	feed     *api.Feed // the current feed, to which workers report their failures
+	shell    *shell
+	workers  workers
 	expiry   expiry // the expiry of the current message
 	hinted   bool   // the warning about unanswered requests has been logged
 
@@ -59,6 +62,7 @@ type handler struct {
 // open kills any command that a crashed `hearsay listen` has left running, and then prepares the
 // shell for new commands.
 func (h *handler) open(ctx context.Context) error {
+	h.shell = new(shell)
 	for _, t := range slices.Clone(h.attempts.list) {
 		if t.group == 0 {
 			continue
@@ -71,10 +75,14 @@ func (h *handler) open(ctx context.Context) error {
 			return err
 		}
 	}
+	if h.command.Parallel > 1 {
+		h.workers.open(h.command.Parallel)
+	}
 	return h.shell.open()
 }
 
 func (h *handler) close() {
+	h.workers.close()
 	h.shell.close()
 	h.attempts.close()
 }
@@ -102,7 +110,7 @@ func (h *handler) handle(ctx context.Context, m *api.Message) (outcome, error) {
 	}
 	if last := h.attempts.of(m.ID); last.running {
 		h.failed(m, failureOf(m, errReaderDied, ""))
-		if h.isLast(last.count) {
+		if h.isLast(m, last.count) {
 			return givenUp, h.giveUp(ctx, m, errReaderDied, log)
 		}
 		log.Warn("the reader died while the command ran, so it runs again; --max-attempts discards a message that kills the reader", "attempt", last.count)
@@ -114,6 +122,14 @@ func (h *handler) handle(ctx context.Context, m *api.Message) (outcome, error) {
 	if lost != nil {
 		return h.discardUnread(ctx, m, lost, log)
 	}
+	if h.runsInParallel(m) {
+		return h.startRequest(ctx, m, payload, log)
+	}
+	return h.retry(ctx, m, payload, log)
+}
+
+// retry makes attempts at m until one succeeds, or there is a reason to stop.
+func (h *handler) retry(ctx context.Context, m *api.Message, payload []byte, log *slog.Logger) (outcome, error) {
 	for pause := retryFirst; ; pause = min(2*pause, retryLongest) {
 		failure, err := h.attempt(ctx, m, payload, log)
 		if errors.Is(err, errExpired) {
@@ -134,9 +150,11 @@ func (h *handler) handle(ctx context.Context, m *api.Message) (outcome, error) {
 			return skipped, h.handOver(ctx, m, failure, max(pause, retryPause(count)), log)
 		}
 		switch {
+		case h.runsOnce(m):
+			return givenUp, h.giveUp(ctx, m, failure, log)
 		case notStarted:
 			log.Error("the command cannot be started, which does not count as an attempt; it is retried, and later messages wait", "err", failure, "retry_in", pause)
-		case h.isLast(count):
+		case h.isLast(m, count):
 			return givenUp, h.giveUp(ctx, m, failure, log)
 		case h.command.Reply && h.command.MaxAttempts == 0 && !h.isRequest(m):
 			log.Warn("the command failed for a message that is not a request; it is retried, and no request is answered meanwhile; --max-attempts discards such a message",
@@ -163,7 +181,7 @@ func (h *handler) handsOver(m *api.Message, count int, notStarted bool) bool {
 	if !h.hasOthers(m) {
 		return false
 	}
-	return notStarted || h.handovers.isRepeat(m.ID, count) || !h.isLast(count) && h.handovers.isDue(count, h.command.MaxAttempts)
+	return notStarted || h.handovers.isRepeat(m.ID, count) || !h.isLast(m, count) && h.handovers.isDue(count, h.command.MaxAttempts)
 }
 
 // handOver leaves a failed message to another member of the consumer group. It waits for the retry
@@ -206,7 +224,11 @@ func failureOf(m *api.Message, failure error, errorLine string) string {
 	return text
 }
 
-func (h *handler) isLast(attempt int) bool {
+// isLast reports whether m is discarded if the attempt with this number fails.
+func (h *handler) isLast(m *api.Message, attempt int) bool {
+	if h.runsOnce(m) {
+		return attempt >= 1
+	}
 	return h.command.MaxAttempts > 0 && attempt >= h.command.MaxAttempts
 }
 
@@ -229,18 +251,22 @@ func (h *handler) attempt(ctx context.Context, m *api.Message, payload []byte, l
 	// The consumer group has already used all attempts for this message. The member that made the
 	// last attempt would have discarded the message if it had survived, so it must have died.
 	// Report that without running the command again.
-	if h.member != nil && h.isLast(t.count-1) {
+	if h.member != nil && h.isLast(m, t.count-1) {
 		return errReaderDied, h.attempts.set(tally{id: t.id, count: h.command.MaxAttempts})
 	}
-	stderr, err := tapStderr(h.command.Stderr)
+	stderr, err := openTap(h.command.Stderr)
 	if err != nil {
 		return h.notStarted(ctx, m, err, log), nil
 	}
 	finishStderr := sync.OnceValue(stderr.finish)
 	defer finishStderr()
-	stdout, answer := h.command.stdoutFor(m)
+	stdout, finishStdout, err := h.command.stdoutFor(m)
+	if err != nil {
+		return h.notStarted(ctx, m, err, log), nil
+	}
+	defer finishStdout()
 	span := h.command.beginSpan(m, t.count)
-	p, err := h.command.start(&h.shell, m, payload, t.count, span.traceparent(), stdout, stderr.input)
+	p, err := h.command.start(h.shell, m, payload, t.count, span.traceparent(), stdout, stderr.input)
 	if err != nil {
 		return h.notStarted(ctx, m, err, log), nil
 	}
@@ -258,13 +284,18 @@ func (h *handler) attempt(ctx context.Context, m *api.Message, payload []byte, l
 	}
 	p.release()
 	failure = h.command.supervise(p, h.eviction(m), log.With("attempt", t.count))
+	answer := finishStdout()
 	h.errorLine = finishStderr()
 	ended := tally{id: t.id, count: t.count}
 	evicted := errors.Is(failure, errEvicted)
 	stopped := failure != nil && ctx.Err() != nil || evicted
-	span.end(failure, stopped, h.isLast(t.count))
+	span.end(failure, stopped, h.isLast(m, t.count))
 	if failure != nil {
-		h.tellFailure(ctx, m, failure, span.traceparent(), log)
+		final := h.isLast(m, t.count)
+		if stopped {
+			final = m.Transient // any other message is delivered again
+		}
+		h.tellFailure(ctx, m, failure, final, span.traceparent(), log)
 	} else if answer != nil {
 		h.reply(ctx, m, answer, span.traceparent(), log)
 	}
@@ -276,7 +307,7 @@ func (h *handler) attempt(ctx context.Context, m *api.Message, payload []byte, l
 	// Sync the end of an interrupted or final attempt. Otherwise, after a power cut, the file would
 	// still say "running", and the next run would conclude that the command had killed this
 	// process.
-	if err == nil && (stopped || h.isLast(t.count)) {
+	if err == nil && (stopped || h.isLast(m, t.count)) {
 		err = h.attempts.sync()
 	}
 	if evicted {
@@ -316,7 +347,7 @@ func (h *handler) eviction(m *api.Message) <-chan struct{} {
 // does not count, and notifies a waiting requester. It returns a *startError.
 func (h *handler) notStarted(ctx context.Context, m *api.Message, cause error, log *slog.Logger) error {
 	h.withdraw(m)
-	h.tellFailure(ctx, m, fmt.Errorf("the command cannot be started: %w", cause), "", log)
+	h.tellFailure(ctx, m, fmt.Errorf("the command cannot be started: %w", cause), h.runsOnce(m), "", log)
 	return &startError{cause}
 }
 

@@ -50,7 +50,7 @@ func (h *handler) discardUnread(ctx context.Context, m *api.Message, lost error,
 	}
 	failure := fmt.Errorf("%w: %w", errNoPayload, lost)
 	h.failed(m, failureOf(m, failure, ""))
-	h.tellFailure(ctx, m, failure, "", log)
+	h.tellFailure(ctx, m, failure, true, "", log)
 	return givenUp, h.giveUp(ctx, m, failure, log)
 }
 

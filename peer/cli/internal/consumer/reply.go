@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"sync"
 
 	"hearsay/peer/api"
 	"hearsay/peer/internal/diag/unanswered"
+	"hearsay/peer/internal/format/correlation"
 	"hearsay/peer/node"
 )
 
@@ -22,6 +24,12 @@ var errLongAnswer = fmt.Errorf("the command has run, and printed more than the %
 // reply topic in its headers. Without --reply, it must also be transient.
 func (h *handler) isRequest(m *api.Message) bool {
 	return (m.Transient || h.command.Reply) && node.ReplyTopic(m.AllHeaders()) != ""
+}
+
+// runsOnce reports whether m is a request that gets no second attempt. A command that fails may
+// have done its work, and the requester can decide better whether to repeat it.
+func (h *handler) runsOnce(m *api.Message) bool {
+	return m.Transient && h.command.MaxAttempts <= 1 && h.isRequest(m)
 }
 
 // hintAtReply warns once that this reader does not reply to requests.
@@ -42,14 +50,21 @@ func (o *output) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// stdoutFor returns the standard output for an attempt. If m is a request that needs a reply, the second result collects
-// that output. Otherwise it is nil.
-func (c *Command) stdoutFor(m *api.Message) (io.Writer, *output) {
+// stdoutFor returns the standard output for an attempt. The caller must call finish once the command
+// has ended. If m is a request that needs a reply, finish returns that reply, and otherwise nil.
+func (c *Command) stdoutFor(m *api.Message) (stdout io.Writer, finish func() *output, err error) {
 	if !c.Reply || node.ReplyTopic(m.AllHeaders()) == "" {
-		return c.Stdout, nil
+		return c.Stdout, func() *output { return nil }, nil
 	}
 	answer := new(output)
-	return answer, answer
+	t, err := openTap(answer)
+	if err != nil {
+		return nil, nil, err
+	}
+	return t.input, sync.OnceValue(func() *output {
+		t.finishAnswer(c.Stdout)
+		return answer
+	}), nil
 }
 
 // reply sends the output of a successful command as the reply. It tries only once: the requester does not wait long, and the
@@ -57,7 +72,7 @@ func (c *Command) stdoutFor(m *api.Message) (io.Writer, *output) {
 func (h *handler) reply(ctx context.Context, request *api.Message, answer *output, traceparent string, log *slog.Logger) {
 	if len(answer.text) > maxAnswerBytes {
 		log.Error("the command has run, and its output is too long for an answer; print less", "limit_bytes", maxAnswerBytes)
-		h.tellFailure(ctx, request, errLongAnswer, traceparent, log)
+		h.tellFailure(ctx, request, errLongAnswer, true, traceparent, log)
 		return
 	}
 	// The command has already run, so send its reply even if ctx has ended because of a shutdown.
@@ -69,7 +84,8 @@ func (h *handler) reply(ctx context.Context, request *api.Message, answer *outpu
 }
 
 // tellFailure notifies the requester of why an attempt produced no reply. It never sends the command's output.
-func (h *handler) tellFailure(ctx context.Context, request *api.Message, failure error, traceparent string, log *slog.Logger) {
+// final says that no further attempt follows.
+func (h *handler) tellFailure(ctx context.Context, request *api.Message, failure error, final bool, traceparent string, log *slog.Logger) {
 	topic := unanswered.NoticeTopic(node.ReplyTopic(request.AllHeaders()))
 	if !h.command.Reply || topic == "" {
 		return
@@ -77,6 +93,7 @@ func (h *handler) tellFailure(ctx context.Context, request *api.Message, failure
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopFor)
 	defer cancel()
 	notice := node.Post{Topic: topic, Text: []byte(failure.Error()), Transient: true}
+	notice.Headers = correlation.Answer(request.AllHeaders(), unanswered.NoticeHeaders(h.group, !final))
 	if _, err := h.conn.Client().Post(ctx, notice, cmp.Or(traceparent, request.Traceparent)); err != nil {
 		log.Warn("the requester cannot be notified that the command has failed", "err", err)
 	}

@@ -64,8 +64,9 @@ type ListenCmd struct {
 	Exec        *string            `env:"-" help:"Run this shell command for each message, and retry it until it succeeds. It gets the payload on standard input, and the message's other fields in HEARSAY_ environment variables." placeholder:"COMMAND"`
 	ExecTimeout *time.Duration     `env:"-" help:"Stop the --exec command if it runs longer than this. That counts as a failed attempt." placeholder:"DURATION"`
 	Drain       *time.Duration     `env:"-" help:"After SIGTERM or Ctrl+C, take no new message, and let a running command finish for up to this time. A second signal stops it. Default: 1s." placeholder:"DURATION"`
-	MaxAttempts *int               `env:"-" help:"Discard a message after N failed attempts, and continue. With --resume or --consumer-group attempts are counted across restarts. Default: never." placeholder:"N"`
+	MaxAttempts *int               `env:"-" help:"Discard a message after N failed attempts, and continue. With --resume or --consumer-group attempts are counted across restarts. Default: never, but a transient request gets one attempt." placeholder:"N"`
 	Reply       bool               `env:"-" help:"Answer each request with the standard output of the command."`
+	Parallel    *int               `env:"-" help:"With --reply, run the command for up to N transient requests at a time. Other messages still run one by one, in order. Default: 1." placeholder:"N"`
 	DeadLetter  cmdflag.ExactTexts `env:"-" help:"Publish each discarded message to this topic. Needs --max-attempts." placeholder:"TOPIC"`
 
 	Filter []string `arg:"" optional:"" help:"The same as --topic."`
@@ -279,6 +280,7 @@ func (c *ListenCmd) newConsumer(drained context.Context, s *iostreams.Streams, l
 	if c.Exec != nil {
 		cfg.Command = &consumer.Command{Line: *c.Exec, Stdout: s.Out, Stderr: s.Err, Interrupted: drained, Tracer: tracer}
 		cfg.Command.Reply = c.Reply
+		cfg.Command.Parallel = cmdflag.OrZero(c.Parallel)
 		cfg.Command.Drains = c.Drain != nil
 		cfg.Command.Timeout = cmdflag.OrZero(c.ExecTimeout)
 		cfg.Command.MaxAttempts = cmdflag.OrZero(c.MaxAttempts)

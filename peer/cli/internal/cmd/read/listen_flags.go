@@ -59,6 +59,8 @@ func (c *ListenCmd) checkLimits() error {
 		return fmt.Errorf("--drain must be %v or more, which is the default", consumer.FinishFor)
 	case cmdflag.IsBelowOne(c.MaxAttempts):
 		return errors.New("--max-attempts must be 1 or more; leave it out to retry without end")
+	case cmdflag.IsBelowOne(c.Parallel) || cmdflag.OrZero(c.Parallel) > consumer.MaxParallel:
+		return fmt.Errorf("--parallel must be from 1 to %d", consumer.MaxParallel)
 	}
 	for _, id := range c.Skip {
 		if _, _, err := wire.ParseMessageID(id); err != nil {
@@ -76,6 +78,8 @@ func (c *ListenCmd) checkExec() error {
 		return errors.New("--drain lets a command finish: add --exec, or leave it out")
 	case c.Exec == nil && c.Reply:
 		return errors.New("--reply answers with the output of a command: add --exec")
+	case c.Parallel != nil && !c.Reply:
+		return errors.New("--parallel is for requests: add --reply, or for jobs start several members of a consumer group with --share")
 	case c.Reply && c.NoTransient:
 		return errors.New("requests are transient messages, so with --no-transient --reply would answer none: leave one of them out")
 	case c.Exec != nil && *c.Exec == "":

@@ -22,7 +22,7 @@ func TestAskSaysHowItsResponderHasFailed(t *testing.T) {
 			t.Errorf("it prints %q, and says %q", j.Out.String(), said)
 		}
 	}
-	till.Listen("--topic", "again", "--reply", "--exec", `cd "$TMPDIR"; test -e tried || { touch tried; exit 1; }; echo good`)
+	till.Listen("--topic", "again", "--reply", "--max-attempts", "2", "--exec", `cd "$TMPDIR"; test -e tried || { touch tried; exit 1; }; echo good`)
 	office.Start("ask", "--topic", "again", "--timeout", "30s").WantOutput("till: good\n")
 }
 

@@ -1,6 +1,7 @@
 package consumer
 
 import (
+	"cmp"
 	"io"
 	"os"
 	"strings"
@@ -14,27 +15,26 @@ import (
 // The whole line still goes to the stderr of `hearsay listen`.
 const maxErrorLine = 200
 
-// stderrTap forwards the standard error of one attempt, and remembers its last line.
-type stderrTap struct {
+// tap forwards the standard error or the standard output of one attempt, and remembers its last
+// line. Unlike the pipes of os/exec, it neither waits for the command's background processes nor
+// breaks their output.
+type tap struct {
 	input  *os.File      // the command writes to this end of the pipe
 	pipe   *os.File      // the tap reads this end
-	out    io.Writer     // the reader's standard error
-	copied chan struct{} // closed when the copying goroutine of tapStderr has ended
+	copied chan struct{} // closed when the copying goroutine of openTap has ended
 
 	mu   sync.Mutex
+	out  io.Writer // receives what the command writes
 	last lastLine
 }
 
-// tapStderr starts to copy to out, which may be nil. The caller must call finish.
-func tapStderr(out io.Writer) (*stderrTap, error) {
+// openTap starts to copy to out, which may be nil. The caller must call finish or finishAnswer.
+func openTap(out io.Writer) (*tap, error) {
 	pipe, input, err := os.Pipe()
 	if err != nil {
 		return nil, err
 	}
-	if out == nil {
-		out = io.Discard
-	}
-	t := &stderrTap{input: input, pipe: pipe, out: out, copied: make(chan struct{})}
+	t := &tap{input: input, pipe: pipe, out: cmp.Or(out, io.Discard), copied: make(chan struct{})}
 	go func() {
 		defer close(t.copied)
 		_, _ = io.Copy(t, pipe) // ends when all writers have closed the pipe, or when release interrupts it
@@ -44,21 +44,28 @@ func tapStderr(out io.Writer) (*stderrTap, error) {
 
 // Write forwards p, and remembers its last line. It ignores write errors, so that the pipe keeps
 // being drained and the command cannot block on it.
-func (t *stderrTap) Write(p []byte) (int, error) {
+func (t *tap) Write(p []byte) (int, error) {
 	t.mu.Lock()
+	defer t.mu.Unlock()
 	t.last.add(p)
-	t.mu.Unlock()
-	_, _ = t.out.Write(p) // an error on stderr cannot be reported anywhere
+	_, _ = t.out.Write(p) // an error of the reader's own output cannot be reported anywhere
 	return len(p), nil
 }
 
 // finish is called once the command has ended. It returns the last line that is not blank.
-func (t *stderrTap) finish() string {
+func (t *tap) finish() string {
 	_ = t.input.Close() // a pipe has nothing to flush
 	t.release()
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.last.text()
+}
+
+// redirect sends all further output to out, which may be nil.
+func (t *tap) redirect(out io.Writer) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.out = cmp.Or(out, io.Discard)
 }
 
 // lastLine remembers the start of the last non-blank line that was passed to add. The zero value is
