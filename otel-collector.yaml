@@ -32,6 +32,7 @@ processors:
       - {key: service.name, from_attribute: hearsay.rename, action: upsert}
       - {key: hearsay.rename, action: delete}
       # Peers on one machine have one clock: told so, Jaeger does not warn of skew between them.
+      - {key: host.id, from_attribute: hearsay.boot_id, action: insert}
       - {key: ip, from_attribute: host.id, action: insert}
   # Short, so that a person who has just sent a message finds its trace.
   batch:

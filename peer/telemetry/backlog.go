@@ -62,14 +62,14 @@ func (b *backlog) pop() encodedSpans {
 	return s
 }
 
-// fill moves the oldest spans into request, until the next batch would exceed `most` spans or requestBytes. An empty request
+// fill moves the oldest spans into request, until the next batch would exceed `most` spans or mostBytes. An empty request
 // accepts the first batch regardless of its size.
-func (b *backlog) fill(request *encodedSpans, most int) {
+func (b *backlog) fill(request *encodedSpans, most, mostBytes int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for len(b.waiting) > 0 {
 		next := b.waiting[0]
-		fits := request.n+next.n <= most && len(request.data)+len(next.data) <= requestBytes
+		fits := request.n+next.n <= most && len(request.data)+len(next.data) <= mostBytes
 		if request.n > 0 && !fits {
 			return
 		}

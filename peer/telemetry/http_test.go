@@ -27,19 +27,19 @@ func TestRoutes(t *testing.T) {
 		want  route
 		warns bool
 	}{
-		{"OTLP_ENDPOINT=http://c:4317", route{overGRPC, "http://c:4317", "", false}, false},
-		{"OTLP_ENDPOINT=http://c:4317/", route{overGRPC, "http://c:4317/", "", false}, false},
-		{"OTLP_ENDPOINT=http://c:4318", route{overHTTP, "http://c:4318", "http://c:4318/v1/traces", false}, false},
-		{"OTLP_ENDPOINT=http://c:4318 OTLP_PROTOCOL=grpc", route{overGRPC, "http://c:4318", "", false}, false},
-		{"OTLP_ENDPOINT=https://c/otlp", route{overEither, "https://c/otlp", "https://c/otlp/v1/traces", false}, false},
-		{"OTLP_ENDPOINT=https://c/otlp OTLP_PROTOCOL=grpc", route{overGRPC, "https://c/otlp", "", false}, false},
-		{"OTLP_ENDPOINT=https://c/otlp/ OTLP_PROTOCOL=HTTP/protobuf", route{overHTTP, "https://c/otlp/", "https://c/otlp/v1/traces", false}, false},
-		{"OTLP_TRACES_ENDPOINT=http://c:4318/in", route{overHTTP, "http://c:4318/in", "http://c:4318/in", false}, false},
-		{"OTLP_ENDPOINT=c:4317 OTLP_INSECURE=true", route{overGRPC, "http://c:4317", "", true}, false},
-		{"OTEL_TRACES_EXPORTER=otlp", route{overGRPC, "http://localhost:4317", "", true}, false},
-		{"OTEL_TRACES_EXPORTER=OTLP OTLP_PROTOCOL=http/protobuf", route{overHTTP, "http://localhost:4318", "http://localhost:4318/v1/traces", true}, false},
-		{"OTLP_ENDPOINT=http://c:4317 OTEL_TRACES_EXPORTER=oltp", route{overGRPC, "http://c:4317", "", false}, true},
-		{"OTLP_ENDPOINT=http://c:4317 OTLP_PROTOCOL=gprc", route{overGRPC, "http://c:4317", "", false}, true},
+		{"OTLP_ENDPOINT=http://c:4317", route{overGRPC, "http://c:4317", ""}, false},
+		{"OTLP_ENDPOINT=http://c:4317/", route{overGRPC, "http://c:4317/", ""}, false},
+		{"OTLP_ENDPOINT=http://c:4318", route{overHTTP, "http://c:4318", "http://c:4318/v1/traces"}, false},
+		{"OTLP_ENDPOINT=http://c:4318 OTLP_PROTOCOL=grpc", route{overGRPC, "http://c:4318", ""}, false},
+		{"OTLP_ENDPOINT=https://c/otlp", route{overEither, "https://c/otlp", "https://c/otlp/v1/traces"}, false},
+		{"OTLP_ENDPOINT=https://c/otlp OTLP_PROTOCOL=grpc", route{overGRPC, "https://c/otlp", ""}, false},
+		{"OTLP_ENDPOINT=https://c/otlp/ OTLP_PROTOCOL=HTTP/protobuf", route{overHTTP, "https://c/otlp/", "https://c/otlp/v1/traces"}, false},
+		{"OTLP_TRACES_ENDPOINT=http://c:4318/in", route{overHTTP, "http://c:4318/in", "http://c:4318/in"}, false},
+		{"OTLP_ENDPOINT=c:4317 OTLP_INSECURE=true", route{overGRPC, "http://c:4317", ""}, false},
+		{"OTEL_TRACES_EXPORTER=otlp", route{overGRPC, "http://localhost:4317", ""}, false},
+		{"OTEL_TRACES_EXPORTER=OTLP OTLP_PROTOCOL=http/protobuf", route{overHTTP, "http://localhost:4318", "http://localhost:4318/v1/traces"}, false},
+		{"OTLP_ENDPOINT=http://c:4317 OTEL_TRACES_EXPORTER=oltp", route{overGRPC, "http://c:4317", ""}, true},
+		{"OTLP_ENDPOINT=http://c:4317 OTLP_PROTOCOL=gprc", route{overGRPC, "http://c:4317", ""}, true},
 	} {
 		env := map[string]string{}
 		for setting := range strings.FieldsSeq(test.env) {

@@ -5,6 +5,8 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+
+	"hearsay/internal/otlpurl"
 )
 
 // The default ports of OTLP.
@@ -30,7 +32,11 @@ type route struct {
 	protocol protocol
 	address  string // the endpoint, with its scheme
 	postURL  string // the signal's URL for HTTP; empty for gRPC
-	implied  bool   // the variables lack the address or its scheme, so the SDK cannot read it there
+}
+
+func (r route) grpcURL() string {
+	u, _ := url.Parse(r.address) // readRoute has validated it.
+	return otlpurl.ForGRPC(u)
 }
 
 // signalSetting returns the signal's own variable for a setting such as HEADERS if that is set, and
@@ -57,10 +63,12 @@ func readRoute(env func(string) string, signal string) (r route, on bool, warnin
 	asked := slices.Contains(strings.Split(exporter, ","), "otlp")
 	var ignored []string
 	switch {
-	case exporter == "none", endpoint == "" && !asked:
+	case exporter == "none", endpoint == "" && exporter == "":
 		return route{}, false, ""
-	case slices.Contains(otherExporters, exporter):
-		return off("%s=%s is not supported; set it to otlp or none", exporterName, exporter)
+	case exporter == "prometheus" && signal == "METRICS":
+		return route{}, false, "metrics are not exported: " + exporterName + "=prometheus opens no port; scrape /metrics at the address of --http or --metrics, and set it to none"
+	case slices.Contains(otherExporters, exporter), endpoint == "" && !asked:
+		return off("%s is not supported; set it to otlp or none", quoteSetting(exporterName, exporter))
 	case exporter != "" && exporter != "otlp":
 		ignored = append(ignored, quoteSetting(exporterName, exporter)+" is treated as otlp; set it to otlp or none")
 	}
@@ -91,7 +99,7 @@ func readRoute(env func(string) string, signal string) (r route, on bool, warnin
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
 		return off("%s is not an address; write it as http://host:4317, or https:// for TLS, without quotes", endpointName)
 	}
-	r = route{address: address, implied: address != endpoint}
+	r = route{address: address}
 	switch {
 	case protocol == "grpc":
 	case protocol == "http/protobuf", u.Port() == httpPort:

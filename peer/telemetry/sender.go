@@ -23,6 +23,7 @@ type sender struct {
 	client   otlptrace.Client
 	guard    *guard
 	envelope *tracepb.ResourceSpans
+	fit      uplinkFit
 
 	mesh, messages *backlog
 	ready          chan struct{} // signalled when either backlog gets spans
@@ -34,6 +35,7 @@ func newSender(client otlptrace.Client, s batchSettings, g *guard, envelope *tra
 	ready := make(chan struct{}, 1)
 	return &sender{
 		settings: s, client: client, guard: g, envelope: envelope,
+		fit:      uplinkFit{bytes: requestBytes, timeout: s.timeout},
 		mesh:     &backlog{limit: meshBacklog, ready: ready, report: g.report},
 		messages: &backlog{limit: messageBacklog, ready: ready, report: g.report},
 		ready:    ready, closing: make(chan struct{}), done: make(chan struct{}),
@@ -59,8 +61,8 @@ func (s *sender) run() {
 	for {
 		closing := closed(s.closing) // read this before the backlogs, or the last spans could be missed
 		request = encodedSpans{data: request.data[:0]}
-		s.mesh.fill(&request, s.settings.max)
-		s.messages.fill(&request, s.settings.max)
+		s.mesh.fill(&request, s.settings.max, s.fit.bytes)
+		s.messages.fill(&request, s.settings.max, s.fit.bytes)
 		switch {
 		case request.n > 0 && gaveUp != nil:
 			s.guard.report.failed("traces", request.n, gaveUp)
@@ -77,36 +79,47 @@ func (s *sender) run() {
 	}
 }
 
-// deliver retries one request until the collector accepts it or rejects it permanently. During shutdown it tries only once
-// more. If that last try cannot reach the collector, deliver returns the error, and the caller need not try further requests.
-func (s *sender) deliver(request encodedSpans) error {
+// deliver sends spans in requests that fit the uplink, and retries each until the collector accepts it or rejects it
+// permanently. During shutdown it tries only once more. If that last try cannot reach the collector, deliver returns the
+// error, and the caller need not try further requests.
+func (s *sender) deliver(spans encodedSpans) error {
+	report := s.guard.report
+	for spans.n > 0 {
+		last := closed(s.closing)
+		request, rest := spans.cut(s.fit.bytes)
+		lost, err := s.try(request)
+		switch {
+		case err == nil:
+			spans = rest
+			if spans.n == 0 && s.mesh.empty() && s.messages.empty() {
+				report.worked("traces")
+			}
+		case !temporary(err):
+			spans = rest
+			report.failed("traces", lost, err)
+		case last || s.guard.life.Err() != nil:
+			report.failed("traces", lost+rest.n, err)
+			return err
+		default:
+			report.delayed("traces", err)
+			select {
+			case <-time.After(max(retryFirst, retryDelay(err))):
+			case <-s.closing:
+			}
+		}
+	}
+	return nil
+}
+
+// try makes one attempt at a request, and returns how many of its spans the collector did not take.
+func (s *sender) try(request encodedSpans) (lost int, err error) {
 	// The spans are already encoded. Protobuf copies unknown fields to the output unchanged, so setting the spans as unknown
 	// fields produces a valid ScopeSpans message without encoding them again.
 	s.envelope.ScopeSpans[0].ProtoReflect().SetUnknown(request.data)
-	report := s.guard.report
-	for {
-		last := closed(s.closing)
-		lost, err := s.guard.try(context.Background(), request.n, s.upload)
-		if err == nil {
-			if s.mesh.empty() && s.messages.empty() {
-				report.worked("traces")
-			}
-			return nil
-		}
-		if !temporary(err) {
-			report.failed("traces", lost, err)
-			return nil
-		}
-		if last || s.guard.life.Err() != nil {
-			report.failed("traces", lost, err)
-			return err
-		}
-		report.delayed("traces", err)
-		select {
-		case <-time.After(max(retryFirst, retryDelay(err))):
-		case <-s.closing:
-		}
-	}
+	began := time.Now()
+	lost, err = s.guard.try(context.Background(), request.n, s.upload)
+	s.fit.observe(len(request.data), time.Since(began), err == nil)
+	return lost, err
 }
 
 func (s *sender) upload(ctx context.Context) error {

@@ -63,7 +63,7 @@ func (r Resource) describe() *resource.Resource {
 			keyID.String(string(r.ID)),
 		),
 		resource.WithAttributes(r.name()...),
-		resource.WithAttributes(host()...),
+		resource.WithAttributes(boot()...),
 		resource.WithFromEnv(),
 	)
 	return res
@@ -77,15 +77,15 @@ func (r Resource) name() []attribute.KeyValue {
 	return []attribute.KeyValue{keyName.String(r.Name)}
 }
 
-// host names the machine by its boot, where that can be known. Containers have no machine-id, and host
-// names of their own, but they share a kernel and its clock; and whoever draws their spans should know
-// that, or it suspects the clocks where a message merely was under way.
-func host() []attribute.KeyValue {
+// boot identifies the kernel's boot, where that can be known. Containers have host names of their own,
+// but share a kernel and its clock. A viewer that does not know that suspects the clocks where a
+// message was merely in flight. It is not host.id, which must outlast a restart.
+func boot() []attribute.KeyValue {
 	id := bootid.Read()
 	if id == "" {
 		return nil
 	}
-	return []attribute.KeyValue{semconv.HostID(id)}
+	return []attribute.KeyValue{keyBoot.String(id)}
 }
 
 // settings is what the environment says, as far as we and not the SDK must read it.
@@ -181,7 +181,7 @@ func readBatch(env func(string) string) (s batchSettings, warnings []string) {
 		}
 		n, err := strconv.Atoi(value)
 		if err != nil || n <= 0 {
-			warnings = append(warnings, fmt.Sprintf("%s=%s is ignored; set it to a whole number above 0, such as %d", name, value, otherwise))
+			warnings = append(warnings, fmt.Sprintf("%s is ignored; set it to a whole number above 0, such as %d", quoteSetting(name, value), otherwise))
 			return otherwise
 		}
 		if n > most {
@@ -193,7 +193,11 @@ func readBatch(env func(string) string) (s batchSettings, warnings []string) {
 	s.queue = number("OTEL_BSP_MAX_QUEUE_SIZE", defaultQueue, maxQueue)
 	s.max = min(number("OTEL_BSP_MAX_EXPORT_BATCH_SIZE", 512, maxQueue), s.queue)
 	s.delay = time.Duration(number("OTEL_BSP_SCHEDULE_DELAY", 5000, maxMillis)) * time.Millisecond
-	s.timeout = time.Duration(number("OTEL_BSP_EXPORT_TIMEOUT", 30000, maxMillis)) * time.Millisecond
+	timeout := number("OTEL_BSP_EXPORT_TIMEOUT", 30000, maxMillis)
+	if name, value := signalSetting(env, "TRACES", "TIMEOUT"); value != "" {
+		timeout = min(timeout, number(name, timeout, maxMillis))
+	}
+	s.timeout = time.Duration(timeout) * time.Millisecond
 	return s, warnings
 }
 
@@ -241,18 +245,17 @@ var skipTXT = grpc.WithDisableServiceConfig()
 var dialOptions = []grpc.DialOption{connecting, giveUp, skipTXT, grpc.WithChainUnaryInterceptor(noteAnswer)}
 
 // exporters makes those that are on. None of them connects yet.
+// Each gets its URL, because the SDK would let OTEL_EXPORTER_OTLP_INSECURE override the scheme.
 func (s settings) exporters(ctx context.Context) (e exporters, err error) {
 	defer hideMistyped()()
 	retry := otlptracegrpc.RetryConfig{Enabled: true, InitialInterval: retryFirst, MaxInterval: retryLast, MaxElapsedTime: retryFor}
 	if s.traces {
 		b := s.backends["TRACES"]
-		options := []otlptracegrpc.Option{
-			otlptracegrpc.WithHeaders(b.headers), otlptracegrpc.WithDialOption(b.dialOptions()...), otlptracegrpc.WithRetry(retry),
-		}
-		if b.implied {
-			options = append(options, otlptracegrpc.WithEndpointURL(b.address))
-		}
-		x := otlptracegrpc.NewClient(options...)
+		x := otlptracegrpc.NewClient(
+			otlptracegrpc.WithEndpointURL(b.grpcURL()), otlptracegrpc.WithHeaders(b.headers),
+			otlptracegrpc.WithDialOption(b.dialOptions()...), otlptracegrpc.WithRetry(retry),
+			otlptracegrpc.WithTimeout(s.batch.timeout),
+		)
 		xerr := x.Start(ctx)
 		if err = errors.Join(err, xerr); xerr == nil {
 			e.spans = x
@@ -260,23 +263,18 @@ func (s settings) exporters(ctx context.Context) (e exporters, err error) {
 	}
 	if s.metrics {
 		b := s.backends["METRICS"]
-		options := []otlpmetricgrpc.Option{
-			otlpmetricgrpc.WithHeaders(b.headers), otlpmetricgrpc.WithDialOption(b.dialOptions()...),
-			otlpmetricgrpc.WithRetry(otlpmetricgrpc.RetryConfig(retry)),
-		}
-		if b.implied {
-			options = append(options, otlpmetricgrpc.WithEndpointURL(b.address))
-		}
-		x, xerr := otlpmetricgrpc.New(ctx, options...)
+		x, xerr := otlpmetricgrpc.New(ctx,
+			otlpmetricgrpc.WithEndpointURL(b.grpcURL()), otlpmetricgrpc.WithHeaders(b.headers),
+			otlpmetricgrpc.WithDialOption(b.dialOptions()...), otlpmetricgrpc.WithRetry(otlpmetricgrpc.RetryConfig(retry)),
+		)
 		if err = errors.Join(err, xerr); xerr == nil {
 			e.metrics = x
 		}
 	}
 	if s.logs {
-		// This exporter always gets the address, because it would not trim the variable's white space.
 		b := s.backends["LOGS"]
 		x, xerr := otlploggrpc.New(ctx,
-			otlploggrpc.WithEndpointURL(b.address), otlploggrpc.WithHeaders(b.headers),
+			otlploggrpc.WithEndpointURL(b.grpcURL()), otlploggrpc.WithHeaders(b.headers),
 			otlploggrpc.WithDialOption(b.dialOptions()...), otlploggrpc.WithRetry(otlploggrpc.RetryConfig(retry)),
 		)
 		if err = errors.Join(err, xerr); xerr == nil {

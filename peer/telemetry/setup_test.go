@@ -24,6 +24,8 @@ func TestSettings(t *testing.T) {
 		"a sampler that takes nothing": {map[string]string{endpoint: "http://c:4317", "OTEL_TRACES_SAMPLER": "always_off"}, "metrics logs", nil},
 		"one that asks the parent":     {map[string]string{endpoint: "http://c:4317", "OTEL_TRACES_SAMPLER": "parentbased_always_off"}, "traces metrics logs", nil},
 		"an exporter we do not have":   {map[string]string{endpoint: "http://c:4317", "OTEL_TRACES_EXPORTER": "console"}, "metrics logs", []string{"traces are off", "OTEL_TRACES_EXPORTER=console", "otlp or none"}},
+		"the same without an endpoint": {map[string]string{"OTEL_TRACES_EXPORTER": "console"}, "", []string{"traces are off", "OTEL_TRACES_EXPORTER=console"}},
+		"an exporter that is scraped":  {map[string]string{"OTEL_METRICS_EXPORTER": "prometheus"}, "", []string{"OTEL_METRICS_EXPORTER=prometheus", "/metrics"}},
 		"a protocol we do not speak":   {map[string]string{endpoint: "http://c:4317", "OTEL_EXPORTER_OTLP_LOGS_PROTOCOL": "http/json"}, "traces metrics", []string{"logs are off", "OTEL_EXPORTER_OTLP_LOGS_PROTOCOL=http/json", "grpc", "4317"}},
 		"one signal's word is closer":  {map[string]string{endpoint: "http://c:4317", "OTEL_EXPORTER_OTLP_PROTOCOL": "grpc"}, "traces metrics logs", nil},
 		"no scheme":                    {map[string]string{"OTEL_EXPORTER_OTLP_TRACES_ENDPOINT": "collector:4317"}, "", []string{"traces are off", "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT is not an address", "http://"}},

@@ -85,6 +85,7 @@ const (
 	keyGivenUp    = attribute.Key("hearsay.given_up")    // of exec: it failed, and was the last one
 	keyQoS        = attribute.Key("hearsay.qos")         // of deliver: 0 or 1
 	keyName       = attribute.Key("hearsay.name")        // of a resource: the peer's name, which all its runs share
+	keyBoot       = attribute.Key("hearsay.boot_id")     // of a resource: the kernel's boot ID
 )
 
 // Events of spans.

@@ -20,6 +20,7 @@ import (
 	"google.golang.org/grpc/resolver"
 	"google.golang.org/grpc/status"
 
+	"hearsay/internal/otlpurl"
 	"hearsay/internal/redact"
 	"hearsay/internal/tracelabel"
 )
@@ -76,7 +77,7 @@ func NewForward(trouble func(string)) (*Forward, error) {
 
 // NewForwardTo is NewForward to the collector at endpoint, whatever the variables say.
 func NewForwardTo(endpoint string, trouble func(string)) (*Forward, error) {
-	return newForward("--faults-to", endpoint, false, trouble, otlptracegrpc.WithEndpointURL(endpoint))
+	return newForward("--faults-to", endpoint, false, trouble)
 }
 
 // eachDial replaces gRPC's DNS resolver by one that leaves the look-up to each dial. The name of a
@@ -87,13 +88,14 @@ type eachDial struct{ resolver.Builder }
 func (eachDial) Scheme() string { return "dns" }
 
 // newForward names the setting in its errors.
-func newForward(setting, endpoint string, payloads bool, trouble func(string), options ...otlptracegrpc.Option) (*Forward, error) {
+func newForward(setting, endpoint string, payloads bool, trouble func(string)) (*Forward, error) {
 	u, err := url.Parse(endpoint)
 	if err != nil || u.Host == "" {
 		return nil, fmt.Errorf("%s=%s is not an address: write it as http://host:4317", setting, redact.URL(endpoint))
 	}
 	pauses := backoff.Config{BaseDelay: retryFirst, Multiplier: 1.6, Jitter: 0.2, MaxDelay: retryLast}
-	options = append(options,
+	options := []otlptracegrpc.Option{
+		otlptracegrpc.WithEndpointURL(otlpurl.ForGRPC(u)),
 		otlptracegrpc.WithDialOption(
 			grpc.WithResolvers(eachDial{resolver.Get("passthrough")}),
 			grpc.WithConnectParams(grpc.ConnectParams{Backoff: pauses, MinConnectTimeout: reportAfter}),
@@ -101,7 +103,7 @@ func newForward(setting, endpoint string, payloads bool, trouble func(string), o
 		otlptracegrpc.WithRetry(otlptracegrpc.RetryConfig{
 			Enabled: true, InitialInterval: retryFirst, MaxInterval: retryLast, MaxElapsedTime: reportAfter,
 		}),
-	)
+	}
 	f := &Forward{
 		client: otlptracegrpc.NewClient(options...), collector: u.Host, payloads: payloads, trouble: trouble,
 		waiting: make(chan []*tracepb.ResourceSpans, MaxWaiting+maxOwnWaiting), closing: make(chan struct{}), done: make(chan struct{}),
