@@ -18,7 +18,7 @@ var publicCauses = []doctor.Cause{
 	doctor.DialTimeout, doctor.DialRefused, doctor.NoAnswer, doctor.NotAPeer, doctor.NoSlot, doctor.NoDialBack,
 	doctor.LargeFrames, doctor.Flapping, doctor.Evicting,
 	doctor.OtherKey, doctor.LockedOut, doctor.OtherVersion, doctor.Outside, doctor.BridgeBehind,
-	"disk-failing", "disk-damaged", "memory-short", "retention-short", "values-filling", "too-few-copies", "machine-awaited",
+	"disk-failing", "disk-damaged", "memory-short", "retention-short", "values-filling", "too-few-copies", "machine-awaited", "slow-machine",
 }
 
 // publicHealth serves /healthz to callers that need no key.

@@ -340,7 +340,7 @@ func answer(w http.ResponseWriter, code int, v any) {
 }
 
 // neverHidden are the causes that health names also if they are not the first warning.
-var neverHidden = []string{"disk-failing", "disk-damaged", "retention-short", "values-filling", "filter-unread", "reader-gave-up", "machine-awaited", string(doctor.KeyFile), string(doctor.LockedOut), string(doctor.Overruled)}
+var neverHidden = []string{"disk-failing", "disk-damaged", "retention-short", "values-filling", "filter-unread", "reader-gave-up", "machine-awaited", "slow-machine", string(doctor.KeyFile), string(doctor.LockedOut), string(doctor.Overruled)}
 
 // withCause returns a warning as text. It ends with the code by which the troubleshooting page is ordered.
 func withCause(w node.Warning) string { return fmt.Sprintf("%s; %s [%s]", w.Text, w.Remedy, w.Cause) }

@@ -146,6 +146,15 @@ groups:
           summary: "The links of {{ $labels.service_instance_id }} come and go"
           description: >-
             Messages may not reach it. Often the path drops large frames: run `hearsay doctor` on its machine, and compare the MTU.
+      - alert: HearsayMachineSlow
+        expr: max by (job, hearsay_machine) (hearsay_machine_slow) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.hearsay_machine }} cannot keep up, and slows all publishers down"
+          description: >-
+            Give it a faster network connection, processor or disk, send frequent readings as transient messages,
+            or move it to a mesh of its own and bridge only the topics that it needs.
       # Each run of a peer has series of its own, and increase() does not count the first value of a series. A reader is told
       # right after a restart, before the first scrape. So a new series that is above 0 counts too.
       - alert: HearsayMessagesLost

@@ -38,7 +38,7 @@ type metrics struct {
 	counters        map[metric.Observable]bool
 	lastStatus      atomic.Pointer[node.Status]
 
-	links, known, root, alone, keys, flapping                       metric.Int64ObservableUpDownCounter
+	links, known, root, alone, keys, flapping, slow                 metric.Int64ObservableUpDownCounter
 	missing, unread, retained, retainedBytes                        metric.Int64ObservableUpDownCounter
 	oldest, retention, expectedRetention                            metric.Int64ObservableUpDownCounter
 	published, delivered, duplicates, history, relayed, droppedMsgs metric.Int64ObservableCounter
@@ -101,6 +101,7 @@ func (m *metrics) register(p metric.MeterProvider, version string) {
 	m.keys = level("hearsay.keys", "{key}", "1 for each key that this peer has, by its fingerprint; nothing in an open mesh.")
 	m.alone = level("hearsay.alone", "s", "How long this peer has had no link; 0 while it has one.")
 	m.flapping = level("hearsay.links.flapping", "{peer}", "1 while this peer's links are flapping, as behind a path that drops large frames; else 0.")
+	m.slow = level("hearsay.machine.slow", "{peer}", "1 for the machine that has been slowing the publishers at this peer down for some seconds; nothing if there is none.")
 	m.missing = level("hearsay.messages.missing", "{message}", "Messages that were announced and have not arrived yet.")
 	m.awaited = level("hearsay.messages.awaited", "{message}", "Older messages that this peer has yet to copy; at least 1 while it is loading.")
 	m.state = level("hearsay.messages.state", "{peer}", "1 for the state of this peer's log, and 0 for the others: complete if it has what its neighbors have, loading while it catches up, or alone.")
@@ -208,6 +209,9 @@ func (m *metrics) observeStatus(o metric.Observer, s *node.Status) {
 		flapping = 1
 	}
 	o.ObserveInt64(m.flapping, flapping)
+	if s.SlowMachine != "" {
+		o.ObserveInt64(m.slow, 1, metric.WithAttributes(keyMachine.String(s.SlowMachine)))
+	}
 	o.ObserveInt64(m.evictedAgain, int64(s.Faults.EvictedAgain))
 	if s.Root != "" {
 		o.ObserveInt64(m.root, 1, metric.WithAttributes(keyRoot.String(s.Root)))

@@ -43,6 +43,7 @@ func (m *Mesh) Effects() *Effects {
 	m.timeHops(m.out.Broadcast.Events)
 	m.sendRounds(m.out.Broadcast)
 	m.shareNews()
+	m.tendThrottle()
 	m.replicas.Sends(m.sendNotes)
 	return &m.out
 }

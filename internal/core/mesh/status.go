@@ -26,6 +26,7 @@ type Status struct {
 	IsRoot    bool
 	State     lack.State
 	Line      gauge.Reading
+	Throttle  Throttle
 }
 
 // LinkStatus is one link, and how messages go over it.
@@ -49,7 +50,7 @@ func (m *Mesh) Status(now time.Time) Status {
 	s := Status{
 		Started: m.started, Self: m.overlay.Announcement(), Known: m.overlay.Known(),
 		Overlay: m.overlay.Stats(), Tree: m.tree.Stats(), Values: m.ValueStats(),
-		Seeking: m.overlay.Seeking(), IsRoot: m.overlay.IsRoot(), Line: m.gauge.Reading,
+		Seeking: m.overlay.Seeking(), IsRoot: m.overlay.IsRoot(), Line: m.gauge.Reading, Throttle: m.Throttle(),
 	}
 	for _, l := range m.overlay.Links() {
 		s.Links = append(s.Links, LinkStatus{Link: l, Eager: m.tree.Eager(l.Conn)})

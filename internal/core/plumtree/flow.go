@@ -138,3 +138,20 @@ func (f *flow) sharers() int {
 	}
 	return min(n, maxSharers)
 }
+
+// HeldBy returns the link toward the nearest peer that slows the publishers down, or 0 if there is no
+// backpressure. lags is true if that link itself has the backlog.
+func (t *Tree) HeldBy() (conn wire.Conn, lags bool) {
+	if !t.flow.held {
+		return 0, false
+	}
+	most := 0
+	for _, l := range t.links {
+		if hops := l.flow.hops(); hops > most {
+			most = hops
+			conn = l.conn
+			lags = l.flow.lags
+		}
+	}
+	return conn, lags
+}

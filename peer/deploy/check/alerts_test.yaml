@@ -43,6 +43,16 @@ tests:
       - expr: count by (service_instance_id) (max_over_time(ALERTS{alertname="HearsayLinksFlapping", alertstate="firing"}[14m]))
         eval_time: 14m
         exp_samples: [{labels: '{service_instance_id="lasts"}', value: 1}]
+  - name: a machine that goes on slowing the others fires once, and a burst does not
+    interval: 1m
+    input_series:
+      - {series: 'hearsay_machine_slow{service_instance_id="cam", hearsay_machine="panel"}', values: '_x4 1x10'}
+      - {series: 'hearsay_machine_slow{service_instance_id="vision", hearsay_machine="panel"}', values: '_x4 1x10'}
+      - {series: 'hearsay_machine_slow{service_instance_id="cam", hearsay_machine="till"}', values: '1 stale'}
+    promql_expr_test:
+      - expr: count by (hearsay_machine) (max_over_time(ALERTS{alertname="HearsayMachineSlow", alertstate="firing"}[14m]))
+        eval_time: 14m
+        exp_samples: [{labels: '{hearsay_machine="panel"}', value: 1}]
   - name: a disk that goes on failing fires, and so does damage
     interval: 1m
     input_series:

@@ -51,6 +51,9 @@ func (o *Overlay) NeighborIsNarrow(id wire.Conn, narrow bool) {
 	}
 }
 
+// IsLeaf reports whether this peer has found its own line saturated, and so avoids relaying.
+func (o *Overlay) IsLeaf() bool { return o.isLeaf() }
+
 func (o *Overlay) isLeaf() bool { return o.now.Sub(o.line.fullAt) < leafFor }
 
 // judgeLine decides whether our own network connection is saturated. It is called when the next pings are due.
