@@ -2,6 +2,7 @@ package watch
 
 import (
 	"cmp"
+	"hash/crc32"
 	"time"
 
 	"hearsay/internal/quantity"
@@ -60,23 +61,28 @@ func (led *ledger) fetched(p *place, msg *message) {
 
 // deliveredAgain handles the delivery of a message that was published before the peer's last start. It returns false
 // for any other delivery. Such deliveries have two causes. A client of another system, such as NATS, replays old
-// messages when it resumes. A hearsay peer may also deliver a delayed message whose age is uncertain, without knowing
+// messages when it resumes, and a replica catches up. A hearsay peer may also deliver a delayed message whose age is uncertain, without knowing
 // that it had the message before its restart.
 func (led *ledger) deliveredAgain(p *place, msg *message, e *fleet.Event) bool {
 	r := p.current()
-	if !led.saves || r == nil || !msg.reported || msg.transient {
+	mayReplay := led.saves || led.env.foreign
+	if !mayReplay || r == nil || !msg.reported || msg.transient {
+		return false
+	}
+	if msg.sum != crc32.ChecksumIEEE([]byte(e.Message.Text)) {
 		return false
 	}
 	early := e.Run > r.number // a container's output may arrive before the fleet reports its start
 	late := e.Message.Late
-	older := (r.number > 1 || late) && r.began.Sub(msg.publishedAt) > led.startDoubt()
+	older := (r.number > 1 || late || led.env.foreign) && r.began.Sub(msg.publishedAt) > led.startDoubt()
 	if !early && !older {
 		return false
 	}
 	if late {
 		led.receiptsOf(p).unexpected++ // the peer counts it as delivered
 	}
-	if msg.origin.number == p.Number || msg.runWithIt(p) != nil {
+	caughtUp := led.env.foreign && !led.saves && msg.restoredBy[p.Number] != 0
+	if msg.origin.number == p.Number || msg.runWithIt(p) != nil || caughtUp {
 		if late {
 			return true
 		}
