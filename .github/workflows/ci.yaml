@@ -27,6 +27,15 @@ jobs:
           go-version: "1.26"
       - run: docker compose build
       - run: go test -count=1 ./integration
+        env:
+          HEARSAY_EVIDENCE: ${{ runner.temp }}/evidence
+      # The links, logs and traces of each test that has failed.
+      - if: failure()
+        uses: actions/upload-artifact@v6
+        with:
+          name: evidence-integration
+          path: ${{ runner.temp }}/evidence
+          if-no-files-found: ignore
   linux:
     strategy:
       fail-fast: false
