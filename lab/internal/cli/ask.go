@@ -187,6 +187,9 @@ func (c *sendCmd) Run(ctx context.Context, s streams) error {
 			return err
 		}
 		text = string(data)
+		if c.Keep && text == "" {
+			return misused(errors.New(`standard input is empty, so the value is unchanged: to delete it, give "" as the text`))
+		}
 	}
 	if !utf8.ValidString(text) {
 		return misused(errNotUTF8)

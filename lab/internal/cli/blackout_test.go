@@ -30,6 +30,7 @@ func topicsAndBlackout(t *testing.T, engine string) {
 	want(t, "explain 42", "header unit=EUR,net\n", `header a=\x1b[2J`)
 	wantBad(t, control.ExitUsage, "has a wildcard", "send", "--topic", "a/#", "x")
 	wantBad(t, control.ExitUsage, "need a topic", "send", "--keep", "x")
+	wantBad(t, control.ExitUsage, "standard input is empty", "send", "--topic", "prices/eu", "--keep", "-")
 	wantBad(t, control.ExitUsage, "KEY=VALUE", "send", "--topic", "a", "--header", "b", "x")
 	wantBad(t, control.ExitUsage, "not a duration", "blackout", "--for", "0s")
 	wantBad(t, control.ExitUsage, "there is no peer", "blackout", "7")

@@ -47,8 +47,8 @@ func (im *importer) add(lines []byte) error {
 			im.done.Lines++
 		}
 		// A 503 means that the peer's timeout for the whole request expired under backpressure. If
-		// the peer published some lines first, the mesh is only slow, so send the remaining lines.
-		if hasStatus(err, http.StatusServiceUnavailable) && result.Count > 0 && result.Line > 1 {
+		// the peer got past some lines first, the mesh is only slow, so send the remaining lines.
+		if hasStatus(err, http.StatusServiceUnavailable) && result.Line > 1 {
 			continue
 		}
 		if result.Line > 0 {
