@@ -136,3 +136,44 @@ func TestAResumedReadOfTheHistoryRepeatsNoOwnMessage(t *testing.T) {
 		wantRead(t, sub, nil)
 	})
 }
+
+func TestAReadThatResumesWithinTheHistoryGetsTheRestOfTheOwnMessages(t *testing.T) {
+	const earlier = 3000
+	for _, read := range []int{0, 2, earlier - 1} {
+		for _, restarts := range []bool{false, true} {
+			t.Run(fmt.Sprint("after ", read, ", restarts=", restarts), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					m := newMachine(t)
+					l := newLAN(t, 1, 1, func(i int, c *Config) {
+						m.configure(i, c)
+						c.SyncEvery = time.Second
+					})
+					n := l.nodes[0]
+					sendOrders(t, n, 1, earlier, 1)
+					sub := n.SubscribeWith(SubscribeOptions{History: true})
+					if read > 0 {
+						count := 0
+						for range sub.All(t.Context()) {
+							if count++; count == read {
+								break
+							}
+						}
+					}
+					position := sub.Position()
+					if restarts {
+						l.close()
+						n = l.startOn(1, m)
+					}
+					sub, err := n.Resume(position)
+					must(t, err)
+					sendOrders(t, n, 9001, 9005, 1)
+					wantRead(t, sub, numbered(read+1, earlier))
+
+					sub, err = n.Resume(sub.Position())
+					must(t, err)
+					wantRead(t, sub, nil)
+				})
+			})
+		}
+	}
+}

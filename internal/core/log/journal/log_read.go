@@ -113,7 +113,7 @@ func (g *Log) Resume(now time.Time, p *Position, own bool) Reader {
 // before those messages. The caller keeps the position up to date with Advance and Apply.
 //
 // If r does not read this peer's own messages, a reader that resumes from the position at another
-// peer skips them too.
+// peer skips them too, unless the position lies within their history: see own_history.go.
 func (g *Log) Position(r *Reader, unread ...Message) Position {
 	return g.reading.tracker.position(r, g.Since, unread)
 }

@@ -133,7 +133,7 @@ func Open(log *journal.Log, now time.Time, self wire.Origin, o Options) *Reader 
 func start(log *journal.Log, now time.Time, self wire.Origin, o *Options) journal.Reader {
 	if o.From != nil {
 		cursor := log.Resume(now, o.From, o.Own)
-		if !o.Own {
+		if !o.Own && !log.ResumeOwnHistory(&cursor, o.From) {
 			o.From.Pass(self)
 		}
 		return cursor
