@@ -93,12 +93,7 @@ func (f *File) Pass(behind Cursor) error {
 func (f *File) Close() {
 	if f.idle.position != "" {
 		// If this fails, the next run finds the position in the idle file.
-		_ = f.Print(nil, storedPosition(f.idle.position))
+		_ = f.Print(nil, Progress{At: f.idle.position})
 	}
 	f.idle.close(f.stored != "")
 }
-
-// storedPosition is a Cursor with a fixed position.
-type storedPosition string
-
-func (p storedPosition) Position() string { return string(p) }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"hearsay/peer/internal/sys/pipe"
@@ -15,12 +16,13 @@ const (
 	// checkEvery is how often the position is saved while lines wait in the pipe. A kill repeats the
 	// lines that were read in that time.
 	checkEvery = 100 * time.Millisecond
-	// firstDrainPause is the first pause of Drain, which doubles up to checkEvery. A fast reader
-	// empties the pipe in about that time.
-	firstDrainPause = 20 * time.Microsecond
+	// firstPause is the first result of NextPause. A fast reader empties the pipe in about that time.
+	firstPause = 20 * time.Microsecond
+	// stallFor is how long a command that was told to stop waits for a pipe that is not being read.
+	stallFor = 2 * time.Second
 )
 
-// ErrStalled is the error of [Pipe.Drain] if the pipe's reader has stopped reading.
+// ErrStalled is the error of [Pipe.Leave] if the pipe's reader has stopped reading.
 var ErrStalled = errors.New("the pipe is not being read")
 
 // Pipe is a [Store] that prints to a pipe. It saves a position only when the lines before it have
@@ -30,22 +32,33 @@ var ErrStalled = errors.New("the pipe is not being read")
 type Pipe struct {
 	Store // saves the positions, and prints nothing
 	out   io.Writer
-	noted []milestone // from Mark, with offsets in the lines of the next Print
+	noted []milestone   // from Mark, with offsets in the lines of the next Print
+	count atomic.Uint64 // the number of calls of Count
 
 	mu       sync.Mutex // guards Store and the fields below
 	written  int64      // the number of bytes that were written to out
 	writing  bool
+	read     Progress    // the last milestone that has left the pipe
 	waiting  []milestone // not saved yet, oldest first; the pipe's capacity bounds their number
 	timer    *time.Timer // nil unless a check is scheduled
 	err      error       // the first error of Store
 	finished bool
 }
 
-// A milestone is a position, and the offset in the output up to which it covers the lines.
+// Progress says how far a reader has got. It is a [Cursor].
+type Progress struct {
+	Messages uint64 // the number of calls of [Pipe.Count]
+	At       string // the position
+}
+
+// Position implements [Cursor].
+func (p Progress) Position() string { return p.At }
+
+// A milestone is a reader's progress, and the offset in the output up to which it covers the lines.
 type milestone struct {
-	end      int64
-	position string
-	printed  bool // a line precedes it, and not only skipped messages
+	Progress
+	end     int64
+	printed bool // a line precedes it, and not only skipped messages
 }
 
 // IsPipe reports whether out is a pipe, on a system that can tell how much of it is unread.
@@ -54,12 +67,27 @@ func IsPipe(out io.Writer) bool {
 	return ok
 }
 
+// OutputOfStore returns the output for the store that keeps the positions of out. That is
+// [io.Discard] if a [Pipe] must print in the store's place.
+func OutputOfStore(out io.Writer) io.Writer {
+	if IsPipe(out) {
+		return io.Discard
+	}
+	return out
+}
+
 // NewPipe returns a store that prints to out. positions must have [io.Discard] as its output.
 func NewPipe(out io.Writer, positions Store) *Pipe { return &Pipe{Store: positions, out: out} }
 
+// Count counts a message that the reader has printed or skipped, for [Pipe.Read].
+func (p *Pipe) Count() { p.count.Add(1) }
+
+// Counted returns the number of calls of Count.
+func (p *Pipe) Counted() uint64 { return p.count.Load() }
+
 // Mark notes the position that follows the first size bytes of the next Print.
 func (p *Pipe) Mark(size int, position string) {
-	p.noted = append(p.noted, milestone{end: int64(size), position: position, printed: true})
+	p.noted = append(p.noted, milestone{Progress: Progress{p.Counted(), position}, end: int64(size), printed: true})
 }
 
 // Print implements [Store].
@@ -72,7 +100,7 @@ func (p *Pipe) Print(lines []byte, behind Cursor) error {
 func (p *Pipe) Pass(behind Cursor) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.enqueue(milestone{end: p.written, position: behind.Position()})
+	p.enqueue(milestone{Progress: Progress{p.Counted(), behind.Position()}, end: p.written})
 	return p.save()
 }
 
@@ -113,14 +141,18 @@ func (p *Pipe) save() error {
 	}
 	var due milestone
 	for len(p.waiting) > 0 && p.waiting[0].end <= max(0, p.written-int64(unread)) {
-		due.position = p.waiting[0].position
+		p.read = p.waiting[0].Progress
+		due.Progress = p.read
 		due.printed = due.printed || p.waiting[0].printed
 		p.waiting = p.waiting[1:]
 	}
-	if due.printed {
-		p.err = p.Store.Print(nil, storedPosition(due.position))
-	} else if due.position != "" {
-		p.err = p.Store.Pass(storedPosition(due.position))
+	switch {
+	case due.printed && p.written == 0:
+		p.err = p.Store.Print(nil, due)
+	case due.printed:
+		p.err = p.Store.Print([]byte{}, due) // Nil would make [Slots] sync.
+	case due.At != "":
+		p.err = p.Store.Pass(due)
 	}
 	if len(p.waiting) > 0 && p.timer == nil {
 		p.timer = time.AfterFunc(checkEvery, p.check)
@@ -135,12 +167,40 @@ func (p *Pipe) check() {
 	_ = p.save() // The next call returns the error.
 }
 
+// Read returns the progress up to which the lines have left the pipe now, and whether more waits.
+func (p *Pipe) Read() (_ Progress, waiting bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	_ = p.save() // The next Print returns the error.
+	return p.read, len(p.waiting) > 0
+}
+
+// Blocked reports whether a write to the pipe is under way.
+func (p *Pipe) Blocked() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.writing
+}
+
+// NextPause returns how long to wait before the next look at a pipe. last is the pause before, or zero.
+func NextPause(last time.Duration) time.Duration { return min(max(2*last, firstPause), checkEvery) }
+
+// Leave waits until the pipe is empty, like Drain. Once ctx has ended, it goes on waiting only while
+// the pipe is being read.
+func (p *Pipe) Leave(ctx context.Context) error {
+	err := p.Drain(ctx, 0)
+	if err != nil && ctx.Err() != nil {
+		return p.Drain(context.WithoutCancel(ctx), stallFor)
+	}
+	return err
+}
+
 // Drain waits until the pipe is empty. It fails with [io.ErrClosedPipe] if the reader leaves lines
 // behind, and with [ErrStalled] if it reads nothing for the time stall. Zero means no such limit.
 func (p *Pipe) Drain(ctx context.Context, stall time.Duration) error {
 	var before int
 	changed := time.Now()
-	for pause := firstDrainPause; ; pause = min(2*pause, checkEvery) {
+	for pause := firstPause; ; pause = NextPause(pause) {
 		p.mu.Lock()
 		unread, closed, _ := pipe.Unread(p.out)
 		empty := !p.writing && (unread == 0 || p.written == 0)

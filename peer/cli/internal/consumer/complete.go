@@ -61,6 +61,13 @@ func (c *completeness) noteLoss(missed uint64) {
 	}
 }
 
+// noteLostPayload marks the read as incomplete, because a command could not get a message's payload.
+func (c *completeness) noteLostPayload() {
+	const text = "a message was discarded, because parts of its large MQTT payload are gone"
+	c.warning = cmp.Or(c.warning, text)
+	c.hole = cmp.Or(c.hole, text)
+}
+
 // hopeless reports whether a read without --until must fail now, because it is incomplete and
 // --require-complete is set. A read with --until first delivers all available messages, and fails
 // at its end.

@@ -1,6 +1,7 @@
 package consumer
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -44,7 +45,11 @@ func (c *Consumer) resume(ctx context.Context, feed *api.Feed) error {
 	if err := c.commit(ctx); err != nil {
 		return err
 	}
+	unread := c.leavePipe()
 	c.reporter.close()
+	if unread != nil {
+		return cmp.Or(ctx.Err(), unread)
+	}
 	c.expectSnapshot()
 	resumed, err := feed.Next()
 	if err != nil {
@@ -52,6 +57,7 @@ func (c *Consumer) resume(ctx context.Context, feed *api.Feed) error {
 	}
 	c.moveTo(resumed.Position)
 	c.report(feed)
+	c.holdReports(ctx)
 	return nil
 }
 

@@ -35,6 +35,8 @@ type Config struct {
 	Span moment.Span // the time range; its start is ignored if the store has a position
 	Name string      // the reader's name in the mesh's list of readers
 
+	ResumeByName bool // begin at the progress that the mesh stores for Name, if that is this reader's
+
 	Group *node.GroupOptions // makes the reader a member of a consumer group; may be nil
 
 	RequireComplete bool // a read that may lack messages is an error
@@ -75,6 +77,10 @@ type Consumer struct {
 
 	taken   uint64        // the number of the current feed's messages that were handled or skipped
 	standBy time.Duration // after the next join, how long this member leaves the work to other members
+
+	piped   *piped // the same object as reporter if the reports wait for a pipe; otherwise nil
+	printed lastPrinted
+	early   earlyMessages
 
 	// The peer reports lost messages in fields of the next message that it delivers. If the
 	// consumer skips that message, these fields carry the report over to the next message that the
@@ -126,6 +132,7 @@ func New(cfg Config) (*Consumer, error) {
 		if cfg.Group != nil {
 			c.handler.group = cfg.Group.Name
 		}
+		c.handler.lostPayload = c.whole.noteLostPayload
 		c.expiry = &c.handler.expiry
 		c.handler.attempts, err = openAttempts(cfg.Store.Path(), cfg.Log)
 	}
@@ -150,6 +157,11 @@ func (c *Consumer) Run(ctx context.Context) error {
 			return err
 		}
 	}
+	prelude, err := c.resumeByName(ctx)
+	defer prelude.end()
+	if err != nil {
+		return err
+	}
 	if err := c.settleSpan(ctx); err != nil {
 		return err
 	}
@@ -160,12 +172,17 @@ func (c *Consumer) Run(ctx context.Context) error {
 		}
 		c.taken = 0
 		c.report(feed)
+		c.holdReports(ctx)
 		c.ahead = lookahead{feed: feed}
+		c.early.left = 0
+		c.takeOver(prelude)
+		prelude = nil
 		err = c.follow(ctx, feed)
 		ended := errors.Is(err, errCounted)
 		if err == nil || ended {
 			err = c.commit(ctx)
 		}
+		unread := c.leavePipe()
 		feed.Close()
 		c.reporter.close()
 		if errors.Is(err, errNoMember) {
@@ -180,7 +197,7 @@ func (c *Consumer) Run(ctx context.Context) error {
 		if ended {
 			return cmp.Or(err, c.whole.failure())
 		}
-		if err != nil {
+		if err := cmp.Or(err, ctx.Err(), unread); err != nil {
 			return err
 		}
 	}
@@ -280,6 +297,9 @@ func (c *Consumer) follow(ctx context.Context, feed *api.Feed) error {
 		case line.ID != "":
 			c.expiry.at = line.Expires
 			err = c.take(ctx, &line.Message)
+			if err == nil && c.whole.hopeless() {
+				return errCounted
+			}
 		case line.Live:
 			err = c.live(ctx, &line)
 		case line.Missed > 0 || line.Gap:

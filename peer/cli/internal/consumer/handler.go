@@ -56,6 +56,8 @@ type handler struct {
 	handovers handovers
 	evicted   tally // the attempt that was interrupted when this member last lost its place in the consumer group
 
+	lostPayload func() // called when a message is discarded because parts of its payload are gone
+
 	errorLine string // the last line of the last attempt's standard error
 }
 

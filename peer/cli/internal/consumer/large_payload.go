@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/api"
 	"hearsay/peer/internal/format/parts"
 )
@@ -34,7 +35,7 @@ func (h *handler) fetchPayload(ctx context.Context, m *api.Message) (payload []b
 			}
 			return err
 		})
-		if err != nil || !errors.Is(lost, api.ErrPartsMissing) || m.Transient || waited >= partsWithin {
+		if err != nil || !errors.Is(lost, api.ErrPartsMissing) || !expectsParts(m) || waited >= partsWithin {
 			return payload, lost, err
 		}
 		if err := sleep(ctx, partsEvery); err != nil {
@@ -43,11 +44,20 @@ func (h *handler) fetchPayload(ctx context.Context, m *api.Message) (payload []b
 	}
 }
 
+// expectsParts reports whether missing parts of m may still arrive. They do not travel with a
+// placeholder that another publisher has sent again, for example by an import.
+func expectsParts(m *api.Message) bool {
+	origin, _, _ := wire.ParseMessageID(m.ID)
+	originOfParts, _, _ := wire.ParseMessageID(parts.ManifestIn(m.AllHeaders()).Last)
+	return !m.Transient && (m.Current || origin == originOfParts)
+}
+
 // discardUnread discards a message whose payload is lost, as if its attempts were used up.
 func (h *handler) discardUnread(ctx context.Context, m *api.Message, lost error, log *slog.Logger) (outcome, error) {
 	if replaced, err := h.isReplaced(ctx, m); replaced || err != nil {
 		return skipped, err
 	}
+	h.lostPayload()
 	failure := fmt.Errorf("%w: %w", errNoPayload, lost)
 	h.failed(m, failureOf(m, failure, ""))
 	h.tellFailure(ctx, m, failure, true, "", log)

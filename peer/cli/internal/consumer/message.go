@@ -20,8 +20,7 @@ func (c *Consumer) take(ctx context.Context, m *api.Message) error {
 		return err
 	}
 	c.movePast(m)
-	c.taken++
-	c.reporter.took()
+	c.count()
 	if result != handled {
 		c.keepLosses(m)
 	}
@@ -52,6 +51,16 @@ func (c *Consumer) take(ctx context.Context, m *api.Message) error {
 	return cmp.Or(c.handler.attempts.forget(m.ID), c.handler.afterGivingUp(m))
 }
 
+// count counts a message that was handled or skipped, if it came from the feed.
+func (c *Consumer) count() {
+	if c.early.left > 0 {
+		c.early.left--
+		return
+	}
+	c.taken++
+	c.reporter.took()
+}
+
 // fail reports to the peer why an attempt failed.
 func (c *Consumer) fail(m *api.Message, failure string) {
 	c.hintAtSkip(m)
@@ -67,6 +76,9 @@ func (c *Consumer) handle(ctx context.Context, m *api.Message) (outcome, error) 
 	}
 	// For a member of a consumer group, the peer does not filter out transient messages.
 	if m.Transient && c.cfg.NoTransient {
+		return skipped, nil
+	}
+	if c.early.isRepeat(m) || c.printed.isRepeat(m) {
 		return skipped, nil
 	}
 	if c.isSkippedByID(m) {
@@ -103,6 +115,7 @@ func (c *Consumer) handle(ctx context.Context, m *api.Message) (outcome, error) 
 	}
 	c.warnOfParts(m)
 	c.cfg.Format(&c.lines, m)
+	c.printed.add(m)
 	return handled, nil
 }
 

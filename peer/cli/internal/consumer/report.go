@@ -45,8 +45,9 @@ type reporter struct {
 	lastDiscard atomic.Pointer[report]
 
 	// Only the run goroutine accesses these fields.
-	feed    *api.Feed // the consumer's subscription, or its replacement if the peer has dropped it (see standin.go)
-	before  uint64    // how many of the counted messages arrived before feed was opened
+	feed    *api.Feed      // the consumer's subscription, or its replacement if the peer has dropped it (see standin.go)
+	before  uint64         // how many of the counted messages arrived before feed was opened
+	surplus *atomic.Uint64 // how many messages the replacement has received; nil without one
 	told    report
 	failure *report // the latest failure, kept so that it can be sent again on a replacement feed
 }
@@ -123,6 +124,9 @@ func (r *reporter) run(ctx context.Context, standIn openStandIn) {
 		stopped = sleep(ctx, reportEvery) != nil
 		r.tellNews()
 	}
+	if standIn != nil && r.latest.Load().messages != r.told.messages {
+		r.tellLast(standIn)
+	}
 }
 
 func (r *reporter) tellNews() {
@@ -144,7 +148,7 @@ func (r *reporter) tellNews() {
 func (r *reporter) tell(news *report) (err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), reportFor)
 	defer cancel()
-	messages := max(news.messages, r.before) - r.before
+	messages := r.countInFeed(news.messages)
 	if news.failure != "" {
 		err = r.feed.NoteError(ctx, messages, news.position, news.failure)
 	} else {

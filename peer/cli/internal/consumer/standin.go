@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"sync/atomic"
 	"time"
 
 	"hearsay/peer/api"
@@ -44,7 +45,7 @@ func (c *Consumer) standIn() openStandIn {
 func (r *reporter) replaceIfGone(ctx context.Context, open openStandIn) bool {
 	probe, cancel := context.WithTimeout(ctx, reportFor)
 	defer cancel()
-	err := r.feed.Handled(probe, max(r.told.messages, r.before)-r.before, "")
+	err := r.feed.Handled(probe, r.countInFeed(r.told.messages), "")
 	if refusal, ok := errors.AsType[*api.Refusal](err); !ok || refusal.Status != http.StatusGone {
 		return false
 	}
@@ -56,7 +57,8 @@ func (r *reporter) replaceIfGone(ctx context.Context, open openStandIn) bool {
 	if err != nil {
 		return false // the next probe tries again
 	}
-	go discard(feed)
+	r.surplus = new(atomic.Uint64)
+	go discard(feed, r.surplus)
 	r.feed = feed
 	r.before = latest.messages
 	if r.failure != nil && r.failure.messages == latest.messages {
@@ -65,11 +67,29 @@ func (r *reporter) replaceIfGone(ctx context.Context, open openStandIn) bool {
 	return true
 }
 
-func discard(feed *api.Feed) {
+// tellLast stores the last progress if the peer has forgotten the subscription, as it does soon
+// after the end of a read with --until. A subscription stores its start.
+func (r *reporter) tellLast(open openStandIn) {
+	ctx, cancel := context.WithTimeout(context.Background(), 2*reportFor)
+	defer cancel()
+	r.replaceIfGone(ctx, open)
+}
+
+// countInFeed converts the consumer's count of messages to one for r.feed. A placeholder has other
+// messages than the consumer. It must never seem to have handled them all, because the peer would
+// then store the placeholder's position as the consumer's.
+func (r *reporter) countInFeed(messages uint64) uint64 {
+	if r.surplus == nil {
+		return messages
+	}
+	return min(max(messages, r.before)-r.before, max(r.surplus.Load(), 1)-1)
+}
+
+func discard(feed *api.Feed, received *atomic.Uint64) {
 	defer feed.Close()
-	for {
-		if _, err := feed.Next(); err != nil {
-			return
+	for line, err := feed.Next(); err == nil; line, err = feed.Next() {
+		if line.ID != "" {
+			received.Add(1)
 		}
 	}
 }

@@ -2,7 +2,6 @@ package read
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -47,7 +46,7 @@ type ListenCmd struct {
 	NoTransient bool     `env:"-" help:"Leave transient messages out."`
 	Skip        []string `env:"-" help:"Count the message with this ID as handled, without printing it or running the command. May be repeated." placeholder:"ID"`
 
-	Name string `env:"-" help:"Name this reader, so that the readers command shows it and its lag at every peer. To continue after a restart, you still need --resume." placeholder:"NAME"`
+	Name string `env:"-" help:"Name this reader, so that the readers command shows it and its lag at every peer. Without --resume, --history or --since, it continues where the last reader of this name on this machine stopped." placeholder:"NAME"`
 
 	ConsumerGroup *string `env:"-" help:"Join this consumer group. The mesh stores the group's position. Without --share, one member gets all messages and the others are on standby." placeholder:"NAME"`
 	Share         bool    `env:"-" help:"Distribute the messages among all members of the consumer group. They are then processed in no particular order."`
@@ -150,22 +149,19 @@ func (c *ListenCmd) Run(k *kong.Context, s *iostreams.Streams) error {
 	done := make(chan error, 1)
 	go func() {
 		err := r.Run(ctx)
-		if err != nil && (iostreams.IsBrokenPipe(err) || errors.Is(context.Cause(ctx), errOutputClosed)) {
+		if err != nil && pipe == nil && (iostreams.IsBrokenPipe(err) || errors.Is(context.Cause(ctx), errOutputClosed)) {
 			c.warnOfClosedPipe(log)
 		}
 		done <- c.outcome(ctx, interrupted, r, err)
 	}()
-	select {
-	case err = <-done:
-	case <-interrupted.Done():
-		err = c.waitForLast(interrupted, done)
-	}
 	if pipe != nil {
-		caught, unsaved := leavePipe(interrupted, pipe, log)
-		if err == nil && caught != nil && c.hasGoal() {
-			err = exit.SignalError{Signal: caught, Err: errStopped}
+		err = c.waitWithPipe(interrupted, done, pipe, log)
+	} else {
+		select {
+		case err = <-done:
+		case <-interrupted.Done():
+			err = c.waitForLast(interrupted, done)
 		}
-		err = cmp.Or(unsaved, err)
 	}
 	if _, short := errors.AsType[tooFewError](err); short && !c.AllowAlone {
 		if client, absent := c.Client(); absent == nil {
@@ -255,7 +251,7 @@ func (c *ListenCmd) drain(ctx context.Context, signals <-chan os.Signal, log *sl
 // newConsumer builds the consumer and loads its start position. A running command is stopped when drained ends.
 func (c *ListenCmd) newConsumer(drained context.Context, s *iostreams.Streams, log *slog.Logger, tracer consumer.Tracer) (*consumer.Consumer, *bookmark.Pipe, error) {
 	cfg := consumer.Config{
-		Locate: (&target.Locator{Asked: c.Peer}).FindSame,
+		Locate:  (&target.Locator{Asked: c.Peer}).FindSame,
 		Wait:    c.Wait,
 		Topics:  c.filters(),
 		History: c.History,
@@ -269,6 +265,7 @@ func (c *ListenCmd) newConsumer(drained context.Context, s *iostreams.Streams, l
 	}
 	cfg.NoTransient = c.NoTransient
 	cfg.Skip = c.Skip
+	cfg.ResumeByName = c.resumesByName()
 	cfg.Group = c.group()
 	cfg.RequireComplete = c.RequireComplete
 	cfg.AllowIncomplete = c.AllowIncomplete
@@ -289,7 +286,7 @@ func (c *ListenCmd) newConsumer(drained context.Context, s *iostreams.Streams, l
 		}
 		out = io.Discard
 	}
-	piped := c.Resume != "" && bookmark.IsPipe(out)
+	piped := c.keepsProgress() && bookmark.IsPipe(out)
 	if piped {
 		out = io.Discard
 	}

@@ -21,6 +21,11 @@ import (
 // filters returns the filters from --topic and from the arguments.
 func (c *ListenCmd) filters() []string { return slices.Concat(c.Topic, c.Filter) }
 
+// resumesByName reports whether only the reader's name says where it begins.
+func (c *ListenCmd) resumesByName() bool {
+	return c.Name != "" && c.Resume == "" && !c.History && c.Since == nil
+}
+
 func (c *ListenCmd) CheckFlags() error {
 	if err := errors.Join(c.checkLimits(), c.checkExec(), c.checkGroup()); err != nil {
 		return exit.UsageError{Err: err}
@@ -38,9 +43,9 @@ func (c *ListenCmd) checkWindow() (err error) {
 	if c.AllowIncomplete && (c.Until == nil || c.RequireComplete) {
 		return exit.UsageError{Err: errors.New("--allow-incomplete is for a read with --until and without --require-complete: leave it out")}
 	}
-	begins := c.Since != nil || c.History || c.Current || c.Resume != ""
+	begins := c.Since != nil || c.History || c.Current || c.Resume != "" || c.Name != ""
 	if c.Until != nil && !begins && c.window.Until.Before(time.Now()) {
-		return exit.UsageError{Err: errors.New("--until has passed, and the reader would begin now; add --history, --since or --resume")}
+		return exit.UsageError{Err: errors.New("--until has passed, and the reader would begin now; add --history, --since, --resume or --name")}
 	}
 	return nil
 }
@@ -102,9 +107,6 @@ func (c *ListenCmd) checkExec() error {
 // hint warns about options that are valid but probably unintended. Without a warning, the reader might wait forever in
 // silence.
 func (c *ListenCmd) hint(s *iostreams.Streams, filtersFollowExec bool) {
-	if c.Name != "" && c.Resume == "" {
-		s.Sayf("hint: a name only lists this reader; add --resume FILE, so that the next run gets the messages published in between")
-	}
 	if c.ConsumerGroup != nil && c.Exec != nil && c.ExecTimeout == nil && !c.Reply {
 		s.Sayf("hint: a command that hangs would keep its messages from the other members; add --exec-timeout, such as --exec-timeout 1m")
 	}

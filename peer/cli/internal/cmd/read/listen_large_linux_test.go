@@ -52,3 +52,16 @@ func TestACommandIsNotRunForAPayloadThatIsLost(t *testing.T) {
 	j.WaitFor("the message is discarded")
 	sh.Want("parts of it are missing", "readers", "--json")
 }
+
+func TestAPayloadThatIsLostIsAHole(t *testing.T) {
+	t.Parallel()
+	sh := clitest.NewShell(t)
+	sh.StartPeer("ann")
+	sh.Send("--topic", "picture", "--header", parts.Header+"=2 0 gone", "placeholder")
+	sh.Send("--topic", "picture", "small")
+	read := []string{"listen", "picture", "--history", "--until", "now", "--exec", "cat"}
+	if j := sh.Start(read...); j.Wait() != 1 || j.Out.String() != "small" || !strings.Contains(j.Errs.String(), "--allow-incomplete") {
+		t.Errorf("it prints %q, and says %s", j.Out.String(), j.Errs.String())
+	}
+	sh.Start(append(read, "--allow-incomplete")...).WantOutput("small")
+}

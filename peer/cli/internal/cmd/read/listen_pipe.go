@@ -1,41 +1,76 @@
 package read
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
 	"log/slog"
 	"os"
 	"os/signal"
+	"time"
 
 	"hearsay/peer/cli/internal/bookmark"
+	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/cli/internal/iostreams"
 )
 
-// leavePipe waits until the pipe of standard output is empty or closed, and saves the last position.
-// Once interrupted has ended, by a signal or by --timeout, it waits only while the pipe is being
-// read. A further signal ends the wait, and is returned as caught.
-func leavePipe(interrupted context.Context, pipe *bookmark.Pipe, log *slog.Logger) (caught os.Signal, err error) {
+// keepsProgress reports whether the next run can resume from this one's progress.
+func (c *ListenCmd) keepsProgress() bool {
+	return c.Resume != "" || c.Name != "" || c.ConsumerGroup != nil
+}
+
+// waitWithPipe waits until the reader has ended and the pipe of standard output is empty or closed.
+// It then saves the last position, and returns the command's result.
+func (c *ListenCmd) waitWithPipe(interrupted context.Context, done <-chan error, pipe *bookmark.Pipe, log *slog.Logger) (err error) {
+	ended := false
+	select {
+	case err = <-done:
+		ended = true
+	case <-interrupted.Done():
+		err = c.stoppedEarly(interrupted)
+	}
+	caught, unread := leavePipe(interrupted, pipe)
+	isStuck := errors.Is(unread, bookmark.ErrStalled) && pipe.Blocked()
+	if !ended && caught == nil && !isStuck {
+		err = c.waitForLast(interrupted, done)
+		if unread == nil { // The reader may have printed once more.
+			caught, unread = leavePipe(interrupted, pipe)
+		}
+	}
+	if unread != nil && !errors.Is(unread, io.ErrClosedPipe) {
+		log.Warn("lines are still unread in the pipe of standard output, so they will be delivered again")
+		cause := context.Cause(interrupted)
+		if caught != nil {
+			cause = exit.SignalError{Signal: caught, Err: errStopped}
+		}
+		if err == nil && c.hasGoal() && errors.Is(cause, errStopped) {
+			err = cause
+		}
+	}
+	return cmp.Or(pipe.Finish(), err)
+}
+
+// leavePipe waits until the pipe is empty or closed. Once interrupted has ended, by a signal or by
+// --timeout, it waits only while the pipe is being read. A further signal ends the wait, and is
+// returned as caught. unread says why lines are left.
+func leavePipe(interrupted context.Context, pipe *bookmark.Pipe) (caught os.Signal, unread error) {
+	left := make(chan error, 1)
+	go func() { left <- pipe.Leave(interrupted) }()
+	if interrupted.Err() != nil {
+		select {
+		case unread = <-left:
+			return nil, unread
+		case <-time.After(drainBeginsAfter):
+		}
+	}
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, iostreams.EndSignals()...)
 	defer signal.Stop(signals)
-	ctx, cancel := context.WithCancel(context.Background())
-	defer cancel()
-	drained := make(chan error, 1)
-	go func() {
-		err := pipe.Drain(interrupted, 0)
-		if err != nil && interrupted.Err() != nil {
-			err = pipe.Drain(ctx, iostreams.FlushFor)
-		}
-		drained <- err
-	}()
 	select {
 	case caught = <-signals:
-		err = context.Canceled
-	case err = <-drained:
+		return caught, context.Canceled
+	case unread = <-left:
+		return nil, unread
 	}
-	if err != nil && !errors.Is(err, io.ErrClosedPipe) {
-		log.Warn("lines are still unread in the pipe of standard output, so the next run prints them again")
-	}
-	return caught, pipe.Finish()
 }

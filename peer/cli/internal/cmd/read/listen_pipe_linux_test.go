@@ -8,9 +8,12 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/cli/internal/exit"
+	"hearsay/peer/cli/internal/iostreams"
+	"hearsay/peer/internal/sys/pipe"
 )
 
 // orderLines returns what listen prints for the orders in [from, to).
@@ -94,4 +97,51 @@ func TestATimeoutEndsTheWaitForAPipeThatNobodyReads(t *testing.T) {
 		t.Errorf("it exits with %d: %s", code, j.Errs.String())
 	}
 	sh.Start(append(listen, "--until", "now")...).WantOutput(orderLines(2, 5))
+}
+
+func TestASignalWaitsOnlyOnceForAFullPipe(t *testing.T) {
+	t.Parallel()
+	sh := shellWithOrders(t, 5000)
+	j, reading := listenIntoPipe(t, sh, "ann", "listen", "order/#", "--history", "--resume", filepath.Join(t.TempDir(), "position"))
+	clitest.Until(t, clitest.Patience, "the pipe is full", func() bool {
+		unread, _, _ := pipe.Unread(reading)
+		return unread > 30<<10 // Each page of the pipe holds only one write.
+	})
+	began := time.Now()
+	if code := j.End(syscall.SIGTERM); code != exit.OK || time.Since(began) >= 2*iostreams.FlushFor {
+		t.Errorf("it exits with %d after %v", code, time.Since(began))
+	}
+}
+
+func TestAMemberAcknowledgesOnlyLinesThatHaveLeftThePipe(t *testing.T) {
+	t.Parallel()
+	sh := shellWithOrders(t, 50)
+	member := []string{"listen", "order/#", "--history", "--consumer-group", "billing"}
+	j, reading := listenIntoPipe(t, sh, orderLines(0, 10)+"ann", member...)
+	clitest.Must(t, reading.Close())
+	j.Wait()
+	j, _ = listenIntoPipe(t, sh, orderLines(10, 20), member...)
+	j.End(syscall.SIGTERM)
+	sh.Start(append(member, "--window", "1", "--count", "10")...).WantOutput(orderLines(20, 30))
+	sh.Start(append(member, "--count", "20")...).WantOutput(orderLines(30, 50))
+}
+
+func TestAMemberPrintsNoLineTwiceAfterItsPeerHasRestarted(t *testing.T) {
+	t.Parallel()
+	sh := clitest.NewShell(t)
+	data := []string{"--data", t.TempDir()}
+	peer := sh.StartPeer("ann", data...)
+	sh.SendJobs("a\nb\nc\n")
+	j, reading := listenIntoPipe(t, sh, "ann [jobs]: a\n", "listen", "jobs", "--history", "--consumer-group", "billing", "--count", "4")
+	clitest.Until(t, clitest.Patience, "two lines wait in the pipe", func() bool {
+		unread, _, _ := pipe.Unread(reading)
+		return unread == 2*len("ann [jobs]: b\n")
+	})
+	peer.End(syscall.SIGTERM)
+	j.WaitFor("no stream from the peer")
+	sh.StartPeer("ann", data...)
+	sh.SendJobs("d\n")
+	if rest, err := io.ReadAll(reading); err != nil || string(rest) != "ann [jobs]: b\nann [jobs]: c\nann [jobs]: d\n" {
+		t.Errorf("the pipe goes on with %q, %v", rest, err)
+	}
 }

@@ -41,10 +41,15 @@ func (c *Cmd) startPrinting(n *node.Node, out io.Writer, file *bookmark.File, lo
 		file.Log = log
 		store = file
 	case c.Data != "":
-		slots := bookmark.OpenSlots(c.Data, out, c.JSON, log)
+		slots := bookmark.OpenSlots(c.Data, bookmark.OutputOfStore(out), c.JSON, log)
 		slots.SyncEvery = c.SyncEvery
 		store = slots
 		damaged = "the position of standard output is damaged: what was published since the last run may not be printed"
+	}
+	var pipe *bookmark.Pipe
+	if store.Path() != "" && bookmark.IsPipe(out) {
+		pipe = bookmark.NewPipe(out, store)
+		store = pipe
 	}
 	sub, err := subscribeAt(n, store)
 	if err != nil {
@@ -53,6 +58,9 @@ func (c *Cmd) startPrinting(n *node.Node, out io.Writer, file *bookmark.File, lo
 	}
 	p := startPrinter(n, sub, c.JSON, store, log, stop)
 	return func() error {
+		if pipe != nil {
+			return p.waitWithPipe(pipe)
+		}
 		defer store.Close()
 		return p.wait()
 	}

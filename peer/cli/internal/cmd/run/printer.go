@@ -2,7 +2,9 @@ package run
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"errors"
 	"log/slog"
 	"time"
 
@@ -82,4 +84,16 @@ func (p *printer) wait() error {
 		p.log.Error("standard output is not read: messages were delivered that it does not show")
 		return nil
 	}
+}
+
+// waitWithPipe is like wait, and within the same time also waits until the pipe has been read. It
+// then saves the position behind the lines that were.
+func (p *printer) waitWithPipe(pipe *bookmark.Pipe) error {
+	ctx, cancel := context.WithTimeout(context.Background(), iostreams.FlushFor)
+	defer cancel()
+	err := p.wait()
+	if errors.Is(pipe.Drain(ctx, 0), context.DeadlineExceeded) {
+		p.log.Warn("lines are still unread in the pipe of standard output, so the next run prints them again")
+	}
+	return cmp.Or(err, pipe.Finish())
 }

@@ -19,7 +19,7 @@ import (
 )
 
 // A peer is killed fifty times under traffic, and goes on from its resume file. If its output is a file, that has each
-// message once and in order. If it is a pipe, the last few may come again.
+// message once and in order. If it is a pipe, those that were in it at the kill may come again.
 func TestResume(t *testing.T) {
 	testkit.Slow(t)
 	if testing.Short() {
@@ -42,7 +42,7 @@ func TestResume(t *testing.T) {
 	t.Run("pipe", func(t *testing.T) {
 		t.Parallel()
 		var out clitest.SyncBuffer
-		testResume(t, &out, 4<<10, out.String)
+		testResume(t, &out, 64<<10+4<<10, out.String)
 	})
 }
 

@@ -108,7 +108,7 @@ func (c *Cmd) Run(s *iostreams.Streams) error {
 		return err
 	}
 	defer release()
-	file, err := resume.Open(c.Resume, s.Out)
+	file, err := resume.Open(c.Resume, bookmark.OutputOfStore(s.Out))
 	if err != nil {
 		return err
 	}

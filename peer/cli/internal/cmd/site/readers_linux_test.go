@@ -110,7 +110,7 @@ func TestListenChecksItsName(t *testing.T) {
 	sh := clitest.NewShell(t)
 	sh.StartPeer("ann")
 	sh.Refuses(exit.BadUsage, "--name", "listen", "--name", "a/#")
-	sh.Listen("--name", "billing").WaitFor("add --resume")
+	sh.Listen("--name", "billing").WaitFor("starts anew")
 }
 
 func TestReadersShowsThatAMessageWasGivenUp(t *testing.T) {

@@ -1,0 +1,63 @@
+package consumer
+
+import (
+	"context"
+	"errors"
+	"io"
+	"log/slog"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/bookmark"
+)
+
+// young is a peer that needs two seconds to load its values, and has none. Its feeds begin at "now".
+type young struct{ *script }
+
+func (p young) locate() (*api.Client, error) { return api.NewClient("127.0.0.1:1").By(p), nil }
+
+func (p young) RoundTrip(r *http.Request) (*http.Response, error) {
+	body := "{}"
+	switch r.URL.Path {
+	case "/subscribe":
+		resp, err := p.script.RoundTrip(r)
+		if err == nil && len(p.queries) == 1 {
+			resp.Header = http.Header{"Last-Event-Id": {"now"}}
+		}
+		return resp, err
+	case "/values":
+		if err := sleep(r.Context(), 2*time.Second); err != nil {
+			return nil, err
+		}
+		body = "[]"
+	}
+	return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader(body))}, nil
+}
+
+func TestAReaderThatStartsAnewGetsWhatCameDuringItsLookup(t *testing.T) {
+	transient := func(id string) string { return `{"id":"` + id + `","text":"` + id + `","transient":true}` + "\n" }
+	peer := &script{feeds: []string{transient("t1") + message("a", "p1") + transient("t2"), message("a", "p1") + transient("t2") + message("b", "p2")}}
+	printed, err := consume(t, peer, Config{Locate: young{peer}.locate, Name: "billing", ResumeByName: true, Count: 4})
+	if err != nil || printed != "t1 t2 a b " || !slices.Equal(peer.queries, []string{"", "after=now&name=billing"}) {
+		t.Errorf("it prints %q, asks for %q, and ends with %v", printed, peer.queries, err)
+	}
+}
+
+func TestTheLookupEndsWithTheReader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		peer := young{&script{feeds: []string{""}}}
+		c, err := New(Config{Locate: peer.locate, Name: "billing", ResumeByName: true, Store: bookmark.None(io.Discard), Log: slog.New(slog.DiscardHandler)})
+		must(t, err)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		began := time.Now()
+		if err := c.Run(ctx); !errors.Is(err, context.DeadlineExceeded) || time.Since(began) != time.Second || !c.Answered() {
+			t.Errorf("it ends after %v with %v; the peer has answered: %v", time.Since(began), err, c.Answered())
+		}
+	})
+}
