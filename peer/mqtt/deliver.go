@@ -1,6 +1,7 @@
 package mqtt
 
 import (
+	"cmp"
 	"errors"
 	"strconv"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"hearsay/internal/core/read/readers"
 	"hearsay/internal/core/wire"
 	"hearsay/peer/internal/diag/attempt"
+	"hearsay/peer/internal/diag/unanswered"
 	"hearsay/peer/internal/format/access"
 	"hearsay/peer/internal/format/parts"
 	"hearsay/peer/mqtt/internal/convert"
@@ -292,6 +294,7 @@ func (s *sender) propertiesOf(m *node.Message, ids []uint32) packet.Properties {
 	list := s.properties[:0]
 	f := s.outbound.farEnd
 	if f != nil {
+		f.ingress.Replies.NoteLeaving(m)
 		list = s.server.gate.AppendCrossing(list, m, f.Route)
 	} else {
 		list = s.server.gate.AppendExpiry(convert.AppendProperties(list, m.Headers), m)
@@ -301,6 +304,9 @@ func (s *sender) propertiesOf(m *node.Message, ids []uint32) packet.Properties {
 	}
 	if key := m.Key(); key != "" && f == nil {
 		list = append(list, packet.Property{ID: packet.UserProperty, Key: keyProperty, Text: wire.KeyText(key)})
+	}
+	if f == nil && m.Transient && convert.Header(m, unanswered.FailedHeader) == "true" {
+		list = append(list, convert.UserProperty(convert.ResponderProperty, cmp.Or(m.From().Name, m.Name)))
 	}
 	if m.Late && f == nil {
 		list = append(list, convert.LateMark(m))

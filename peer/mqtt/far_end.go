@@ -2,6 +2,7 @@ package mqtt
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -76,7 +77,7 @@ func (c *client) openFarEnd(connect, connack *packet.Packet) error {
 			WarnedAs(doctor.BridgeRefused)
 	}
 	c.connection.Site = far
-	connack.Properties = append(connack.Properties, convert.UserProperty(convert.SiteProperty, here))
+	connack.Properties = append(connack.Properties, convert.UserProperty(convert.SiteProperty, here), convert.UserProperty(convert.RepliesProperty, "1"))
 	c.outbound.window = min(int(connect.Properties.Number(packet.ReceiveMaximum, maxInFlight)), bridging.MaxWindow)
 	f.ingress = gate.Ingress{
 		Gate: s.gate, Bridge: c.user + "\x00" + c.id, Client: c.id, Out: &c.out, Counts: &s.crossings, PostOf: c.postOf,
@@ -87,6 +88,13 @@ func (c *client) openFarEnd(connect, connack *packet.Packet) error {
 		},
 	}
 	f.ingress.Order.Reconnect = c.end
+	f.ingress.Replies = &gate.Replies{
+		Gate: s.gate, Route: f.Route, Out: &c.out, MaxPacket: connect.Properties.Number(packet.MaximumPacketSize, math.MaxUint32),
+		Supported: convert.UserText(connect.Properties, convert.RepliesProperty) != "",
+		Sent:      func() { c.delivered.Add(1) },
+		Warn:      c.bridgeLostReply,
+	}
+	f.ingress.Replies.Start(c.ctx, &s.wg)
 	f.ingress.Start(c.ctx, &s.wg, c.end)
 	c.outbound.farEnd = f
 	return nil
@@ -144,12 +152,23 @@ func (c *client) bridgeMissed(direction string, loss bridging.Loss) {
 	c.refused(refusal.New(refusal.CauseMissed, 0, "%s: %s", text, gate.MissedRemedy).WarnedAs(doctor.BridgeMissed))
 }
 
+// bridgeLostReply reports that the reply to a request cannot cross.
+func (c *client) bridgeLostReply(text, remedy string) {
+	text = fmt.Sprintf("%s (the bridge is %.64q)", text, c.id)
+	c.server.bridgeReply.Set(text, remedy)
+	c.refused(refusal.New(refusal.CauseNoReply, 0, "%s: %s", text, remedy).WarnedAs(doctor.BridgeReplies))
+}
+
 // onCrossing handles a PUBLISH from the Bridge of another site.
 func (c *client) onCrossing(p *packet.Packet) error {
 	if p.Topic != convert.NoticeTopic {
 		c.received.Add(1)
 	}
-	return c.outbound.farEnd.ingress.Take(c.ctx, p, c.checkTopic(p.Topic))
+	in := &c.outbound.farEnd.ingress
+	if in.Replies.Awaits(p.Topic) { // The ACL has let this bridge read the request.
+		return in.Take(c.ctx, p, nil)
+	}
+	return in.Take(c.ctx, p, c.checkTopic(p.Topic))
 }
 
 // checkReadable returns a warning for the SUBACK of another site's bridge if the ACL denies some topics of a filter.

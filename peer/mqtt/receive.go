@@ -150,6 +150,9 @@ func (c *client) postOf(p *packet.Packet) node.Post {
 		if h.Key != convert.HeaderReplyTo || c.checkTopic(h.Value) == nil {
 			continue
 		}
+		if f := c.outbound.farEnd; f != nil && f.ingress.Replies.Owns(h.Value) {
+			continue
+		}
 		post.Headers[i].Key = convert.HeaderClientsReplyTo
 		if !c.warnedOfResponseTopic {
 			c.warnedOfResponseTopic = true

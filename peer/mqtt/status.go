@@ -60,6 +60,7 @@ func (s *Server) addStatus(status *node.Status) {
 	status.MQTT = m
 	status.Warnings = append(status.Warnings, s.circleWarnings()...)
 	s.bridgeLoss.AddTo(status, doctor.BridgeMissed)
+	s.bridgeReply.AddTo(status, doctor.BridgeReplies)
 	s.bridgeRefusal.AddTo(status, doctor.BridgeRefused)
 	for _, w := range s.files.watched {
 		if err := w.trouble.Load(); err != nil {

@@ -10,6 +10,7 @@ const (
 	BridgeMissed   Cause = "bridge-missed"
 	BridgeMoved    Cause = "bridge-moved"
 	BridgeSession  Cause = "bridge-session"
+	BridgeReplies  Cause = "bridge-replies"
 )
 
 // Bridge is what the doctor has observed about bridges. It is zero if the peer has no bridge and is not the remote end of one.

@@ -48,6 +48,9 @@
 // repeats it with no message in flight. If the broker closes again, the bridge finds the filter at fault, warns, and tries
 // that filter only now and then (rounds.go).
 //
+// 12. A reply returns over the connection that its request has crossed, whatever the routes and the ACL say. An end accepts
+// replies only to requests that it has sent (awaited.go).
+//
 // # A trial
 //
 // In this example the far end always fails message 1. If message 1 passed in any round, the trial would end and its strikes

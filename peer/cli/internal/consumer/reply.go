@@ -10,7 +10,6 @@ import (
 
 	"hearsay/peer/api"
 	"hearsay/peer/internal/diag/unanswered"
-	"hearsay/peer/internal/format/correlation"
 	"hearsay/peer/node"
 )
 
@@ -86,14 +85,13 @@ func (h *handler) reply(ctx context.Context, request *api.Message, answer *outpu
 // tellFailure notifies the requester of why an attempt produced no reply. It never sends the command's output.
 // final says that no further attempt follows.
 func (h *handler) tellFailure(ctx context.Context, request *api.Message, failure error, final bool, traceparent string, log *slog.Logger) {
-	topic := unanswered.NoticeTopic(node.ReplyTopic(request.AllHeaders()))
+	topic, headers := unanswered.Notice(node.ReplyTopic(request.AllHeaders()), request.AllHeaders(), h.group, !final)
 	if !h.command.Reply || topic == "" {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopFor)
 	defer cancel()
-	notice := node.Post{Topic: topic, Text: []byte(failure.Error()), Transient: true}
-	notice.Headers = correlation.Answer(request.AllHeaders(), unanswered.NoticeHeaders(h.group, !final))
+	notice := node.Post{Topic: topic, Headers: headers, Text: []byte(failure.Error()), Transient: true}
 	if _, err := h.conn.Client().Post(ctx, notice, cmp.Or(traceparent, request.Traceparent)); err != nil {
 		log.Warn("the requester cannot be notified that the command has failed", "err", err)
 	}

@@ -10,17 +10,25 @@ import (
 	"errors"
 	"strings"
 
+	"hearsay/internal/core/kv/values"
 	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/format/correlation"
 )
 
 const (
 	// ReplyPrefix is the prefix of the reply topics that peers generate.
 	ReplyPrefix = "$hearsay/reply/"
 
+	noticeSuffix = "/failed"
+
 	// GroupHeader names the consumer group of the responder that sends a notice.
 	GroupHeader = "consumer-group"
 	// RetryHeader is "true" on the notice of a responder that will try again.
 	RetryHeader = "retry"
+	// WantHeader is "true" on a request whose sender has chosen its own reply topic, and wants notices there.
+	WantHeader = "hearsay-failures"
+	// FailedHeader is "true" on such a notice, which tells it from a reply.
+	FailedHeader = "hearsay-failed"
 )
 
 // NoticeTopic returns the topic for a request's failure notices. It returns "" if the requester has chosen its own reply topic,
@@ -29,18 +37,34 @@ func NoticeTopic(replyTo string) string {
 	if !strings.HasPrefix(replyTo, ReplyPrefix) {
 		return ""
 	}
-	return replyTo + "/failed"
+	return replyTo + noticeSuffix
 }
 
-// NoticeHeaders returns the headers of a notice. group is the responder's consumer group, or "".
-func NoticeHeaders(group string, retries bool) (headers []wire.Header) {
+// ReplyTopicOf is the inverse of NoticeTopic. It returns "" if topic is not that of a notice.
+func ReplyTopicOf(topic string) string {
+	replyTo, isNotice := strings.CutSuffix(topic, noticeSuffix)
+	if !isNotice || !strings.HasPrefix(replyTo, ReplyPrefix) {
+		return ""
+	}
+	return replyTo
+}
+
+// Notice returns the topic and the headers of a notice about a request with the given reply topic and headers. The topic is ""
+// if the requester would take a notice for a reply. group is the responder's consumer group, or "".
+func Notice(replyTo string, request []wire.Header, group string, retries bool) (topic string, headers []wire.Header) {
+	topic = NoticeTopic(replyTo)
+	if topic == "" && values.Header(request, WantHeader) == "true" {
+		// The reply topic is the only one that the requester's ACL is known to allow.
+		topic = replyTo
+		headers = append(headers, wire.Header{Key: FailedHeader, Value: "true"})
+	}
 	if group != "" {
 		headers = append(headers, wire.Header{Key: GroupHeader, Value: group})
 	}
 	if retries {
 		headers = append(headers, wire.Header{Key: RetryHeader, Value: "true"})
 	}
-	return headers
+	return topic, correlation.Answer(request, headers)
 }
 
 // Error reports that a deadline has passed, and what the peer knows about the reason.

@@ -84,6 +84,7 @@ func (c *bridgeConnection) run(ctx context.Context) error {
 	c.pings = make(chan time.Time, maxPings)
 	c.answers = make(chan answer, bridging.MaxWindow+maxPings)
 	offered := c.line.connack.Properties
+	c.maxPacket = offered.Number(packet.MaximumPacketSize, math.MaxUint32)
 	c.far = bridging.FarEnd{
 		Hearsay:        c.line.Far != "",
 		Retains:        offered.Number(packet.RetainAvailable, 1) == 1,

@@ -46,6 +46,13 @@ func (c *bridgeConnection) openIngress(wg *sync.WaitGroup) {
 		SetAside:     c.setAsideIncoming,
 		Acknowledged: func() { b.report.obstacles.clear(unstored) },
 	}
+	c.ingress.Replies = &gate.Replies{
+		Gate: b.gate, Route: c.line.Route, Out: &c.out, MaxPacket: c.maxPacket,
+		Supported: c.far.Hearsay && convert.UserText(c.line.connack.Properties, convert.RepliesProperty) != "",
+		Sent:      func() { b.report.sent.Add(1) },
+		Warn:      b.report.noteLostReply,
+	}
+	c.ingress.Replies.Start(c.ctx, wg)
 	c.ingress.Start(c.ctx, wg, func(err error) { c.end(c.blockedBy(err)) })
 	c.ingress.Order.Reconnect = c.end
 	c.watchForClone(wg)
@@ -150,7 +157,7 @@ func (c *bridgeConnection) onPublish(p *packet.Packet) error {
 	switch err := wire.CheckTopic(p.Topic); {
 	case err != nil:
 		denied = refusal.New(refusal.CauseTopic, packet.BadTopic, "%v", err)
-	case !routed:
+	case !routed && !c.ingress.Replies.Awaits(p.Topic):
 		denied = refusal.New(refusal.CauseForbidden, packet.NotAuthorized, "no filter of --bridge-in matches it")
 	case reader.Skipped > 0:
 		denied = refusal.New(refusal.CauseTooLarge, packet.Unacceptable, "it has %d bytes, and the limit is %d", reader.Skipped, reader.Limit)

@@ -3,7 +3,6 @@ package bridge
 import (
 	"context"
 	"fmt"
-	"math"
 	"time"
 
 	"hearsay/internal/core/mqtt/bridging"
@@ -50,7 +49,6 @@ func (c *bridgeConnection) send() error {
 	c.began = c.bridge.gate.Core.Now()
 	c.heldUntil = c.began
 	c.awaitBacklog(c.began)
-	c.maxPacket = c.line.connack.Properties.Number(packet.MaximumPacketSize, math.MaxUint32)
 	c.window.Connect(c.far)
 	c.beginComparison()
 	ticker := time.NewTicker(wait.Tick)
@@ -294,6 +292,7 @@ func (c *bridgeConnection) pack(p *packet.Packet, m *node.Message) (why string) 
 			return "parts of its large payload are missing: publish it again"
 		}
 	}
+	c.ingress.Replies.NoteLeaving(m)
 	c.properties = s.AppendCrossing(c.properties[:0], m, c.line.Route)
 	if c.unreported != (bridging.Loss{}) {
 		c.properties = append(c.properties, convert.UserProperty(convert.MissedProperty, c.unreported.String()))

@@ -48,6 +48,7 @@ type bridgeReport struct {
 	obstacles             obstacles
 	lastRefusal, lastLoss gate.RecentWarning
 	moved, shortSession   gate.RecentWarning
+	lostReply             gate.RecentWarning
 	logged                refusal.Counter
 
 	loggedError   string         // The last cause of an outage that was logged. Only the goroutine that dials accesses it.
@@ -222,6 +223,12 @@ func (r *bridgeReport) miss(direction string, loss bridging.Loss, remedy string)
 	r.warn(refusal.CauseMissed, doctor.BridgeMissed, text+": "+remedy)
 }
 
+// noteLostReply reports that the reply to a request cannot cross.
+func (r *bridgeReport) noteLostReply(text, remedy string) {
+	r.lostReply.Set(text, remedy)
+	r.warn(refusal.CauseNoReply, doctor.BridgeReplies, text+": "+remedy)
+}
+
 // warn logs a problem with its code, unless one of that kind was logged recently. It reports whether it has logged.
 func (r *bridgeReport) warn(kind refusal.Cause, code doctor.Cause, text string) bool {
 	due := r.logged.Note(kind)
@@ -260,6 +267,7 @@ func (r *bridgeReport) addTo(status *node.Status) {
 	}
 	r.lastRefusal.AddTo(status, doctor.BridgeRefused)
 	r.lastLoss.AddTo(status, doctor.BridgeMissed)
+	r.lostReply.AddTo(status, doctor.BridgeReplies)
 	r.moved.AddTo(status, doctor.BridgeMoved)
 	if r.state != bridgeDown { // During an outage, the warning about that has the limit.
 		r.shortSession.AddTo(status, doctor.BridgeSession)

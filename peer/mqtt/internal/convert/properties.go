@@ -13,6 +13,7 @@ const (
 	SiteProperty    = "hearsay-site"    // In CONNECT and CONNACK: the name of the sender's site. If the site has several names, CONNECT lists them all.
 	SessionProperty = "hearsay-session" // In CONNACK: a number that changes when the session is new, or another site has used it.
 	RepairsProperty = "hearsay-repairs" // In CONNECT: the bridge's site repairs outdated values itself; see gate/outdated.go. A peer refuses a bridge without it.
+	RepliesProperty = "hearsay-replies" // In CONNECT and CONNACK: this end returns and accepts the replies to requests; see gate/replies.go.
 	FromProperty    = "hearsay-from"    // The message's original publisher, and the sites that it has passed through.
 	TraceProperty   = "hearsay-trace"   // The span that published the message at the previous site.
 	CurrentProperty = "hearsay-current" // Marks a retained message that is resent after connecting, and is not a new write.
@@ -35,6 +36,9 @@ const MissedProperty = "hearsay-missed"
 // LateProperty is the user property that marks a message which was delayed while its publishing peer was off or isolated, or which
 // the client may have received before. Its value is the estimated time of publication.
 const LateProperty = "hearsay-late"
+
+// ResponderProperty is the user property that names the peer whose responder has sent a failure notice.
+const ResponderProperty = "hearsay-responder"
 
 // LateMark returns the LateProperty of m.
 func LateMark(m *node.Message) packet.Property {

@@ -6,6 +6,7 @@
 //	letter.go              dead letters
 //	site.go                the names of this site
 //	cross.go, ingress.go   messages that leave a site, and messages that enter one
+//	replies.go             replies that return to the site of their request
 //	outdated.go            repairing a bridged value that an older one has replaced
 //	warning.go             warnings about a bridge that stay in the status for some time
 //

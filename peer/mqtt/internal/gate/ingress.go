@@ -32,6 +32,8 @@ type Ingress struct {
 	Out    *transport.Output
 	Counts *Crossings
 
+	Replies *Replies
+
 	PostOf  func(*packet.Packet) node.Post
 	Refused func(topic string, r *refusal.Error)
 	Missed  func(bridging.Loss)
@@ -146,6 +148,7 @@ func lastingRefusal(err error) *refusal.Error {
 }
 
 func (in *Ingress) publish(ctx context.Context, p *packet.Packet, a *Arrival) (receipt Sent, err error) {
+	in.Replies.adopt(p)
 	w := Write{Post: in.PostOf(p), Client: in.Client, Parent: a.parent}
 	w.Async = true // Do not wait for the disk or for replication here. The goroutine that sends PUBACK does that.
 	if !w.Parent.Valid() {

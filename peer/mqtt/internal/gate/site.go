@@ -113,6 +113,7 @@ const OwnSiteRefusal = "the bridge is of this very site"
 // They carry the names of the bridge's site, starting with here, and the lineage of its data folder.
 func Introduction(here string, aliases []string, runs lineage.Lineage) packet.Properties {
 	list := packet.Properties{convert.UserProperty(convert.SiteProperty, here), convert.UserProperty(convert.RepairsProperty, "1")}
+	list = append(list, convert.UserProperty(convert.RepliesProperty, "1"))
 	for _, name := range aliases[:min(len(aliases), MaxAliases)] {
 		list = append(list, convert.UserProperty(convert.SiteProperty, name))
 	}

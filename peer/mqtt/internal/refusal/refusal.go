@@ -40,8 +40,9 @@ const (
 	CauseUnretained  Cause = "unretained"
 	CauseSkipped     Cause = "skipped"
 	CausePoison      Cause = "poison"
-	CauseRetried     Cause = "retried" // appears only in a bridge's log, and not in the status
-	CauseMissed      Cause = "missed"  // appears only in the log, because the status counts missed messages separately
+	CauseRetried     Cause = "retried"  // appears only in a bridge's log, and not in the status
+	CauseMissed      Cause = "missed"   // appears only in the log, because the status counts missed messages separately
+	CauseNoReply     Cause = "no-reply" // appears only in the log, because the request itself is not refused
 )
 
 // LogEvery is the minimum interval between two log lines for one cause. Refusals in between are only counted.
@@ -166,7 +167,7 @@ func (r *Counter) Counts() map[string]uint64 {
 	defer r.mu.Unlock()
 	counts := map[string]uint64{}
 	for c, t := range r.byCause {
-		if c != CauseMissed {
+		if c != CauseMissed && c != CauseNoReply {
 			counts[string(c)] = t.count
 		}
 	}
