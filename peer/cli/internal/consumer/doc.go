@@ -45,6 +45,7 @@
 // message is discarded, and later messages wait. So if the reader is killed, the last message may be handled again.
 //
 // A transient message does not advance the position, so handling it writes neither the resume file nor FILE.attempts.
+// A transient request gets one attempt, unless [Command.MaxAttempts] allows more.
 //
 // # An attempt
 //

@@ -4,6 +4,7 @@ package consumer
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"syscall"
 	"testing"
@@ -31,6 +32,22 @@ func TestOnlyATransientRequestRunsOnce(t *testing.T) {
 			t.Errorf("%s has the attempts %q (%v), want %q", name, out.String(), err, c.want)
 		}
 	}
+}
+
+func TestTheAnswerHasTheOutputOfAFilterThatEndsSoon(t *testing.T) {
+	m := request()
+	command := Command{Reply: true}
+	// A busy machine can delay the filter for too long, so one success is enough.
+	testkit.Eventually(t, time.Minute, "the answer has the late output", func() bool {
+		stdout, finish, err := command.stdoutFor(&m)
+		must(t, err)
+		filter := exec.Command("sh", "-c", "sleep 0.02; echo filtered")
+		filter.Stdout = stdout
+		must(t, filter.Start())
+		answer := finish()
+		must(t, filter.Wait())
+		return string(answer.text) == "filtered\n"
+	})
 }
 
 func TestABackgroundJobOutlivesTheAnswer(t *testing.T) {

@@ -38,6 +38,8 @@ type AskCmd struct {
 	Raw     bool               `env:"-" help:"Print only the answer, byte for byte. If the text is -, also send standard input byte for byte. It cannot be combined with --all."`
 	Jaeger  string             `help:"URL of the Jaeger UI, such as http://127.0.0.1:16686. The command then prints a link to the trace on standard error." placeholder:"URL"`
 	Text    []string           `arg:"" optional:"" help:"The message's text. Write - to read the text from standard input, without its last newline."`
+
+	bridged bool // an answer has come from another site
 }
 
 func (c *AskCmd) Run(s *iostreams.Streams) error {
@@ -50,7 +52,9 @@ func (c *AskCmd) Run(s *iostreams.Streams) error {
 		return err
 	}
 	trace, err := c.ask(client, post, s)
-	if refusal, ok := errors.AsType[*api.Refusal](err); err == nil || ok && refusal.Status == http.StatusGatewayTimeout && !saysWhyAlone(err) {
+	refusal, refused := errors.AsType[*api.Refusal](err)
+	unexplained := refused && refusal.Status == http.StatusGatewayTimeout && !saysWhyAlone(err)
+	if err == nil && !c.bridged || unexplained {
 		alone.Warn(client, s, "only its own responders can answer")
 	}
 	// Print the trace URL to stderr. Standard output must have only the replies, even if a script inherits PEER_JAEGER.
@@ -78,6 +82,7 @@ func (c *AskCmd) ask(client *api.Client, post node.Post, s *iostreams.Streams) (
 			return cmp.Or(trace, unansweredTrace(err)), err
 		}
 		answers++
+		c.bridged = c.bridged || answer.From.ID != ""
 		trace = cmp.Or(trace, answer.TraceID)
 		if err := iostreams.WriteLines(s.Out, c.format(&answer)); err != nil {
 			return trace, err

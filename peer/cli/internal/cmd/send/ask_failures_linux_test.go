@@ -39,6 +39,19 @@ func TestTheLastFailureOfAGroupEndsTheWait(t *testing.T) {
 	sh.Refuses(exit.Failed, `no answer on "price": the responder at till failed: "exit status 2"; see`, "ask", "--topic", "price", "--timeout", "30s")
 }
 
+func TestAskNamesTheResponderAcrossABridge(t *testing.T) {
+	t.Parallel()
+	office, panel := clitest.NewShell(t), clitest.NewShell(t)
+	addr := clitest.FreeAddr(t)
+	office.StartPeer("office", "--mqtt", addr)
+	panel.StartPeer("panel", "--bridge", addr, "--bridge-id", "panel", "--bridge-in", "valve")
+	panel.Listen("--topic", "valve", "--reply", "--exec", "echo opened")
+	testkit.Eventually(t, time.Minute, "the panel answers, and there is no warning", func() bool {
+		asking := office.Start("ask", "--topic", "valve")
+		return asking.Wait() == exit.OK && asking.Out.String() == "panel: opened\n" && asking.Errs.String() == ""
+	})
+}
+
 func TestAResponderRunsSeveralCommandsAtATime(t *testing.T) {
 	t.Parallel()
 	for name, flags := range map[string][]string{"alone": {"--name", "doors"}, "in a group": {"--consumer-group", "doors"}} {
