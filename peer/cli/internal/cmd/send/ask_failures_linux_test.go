@@ -39,6 +39,16 @@ func TestTheLastFailureOfAGroupEndsTheWait(t *testing.T) {
 	sh.Refuses(exit.Failed, `no answer on "price": the responder at till failed: "exit status 2"; see`, "ask", "--topic", "price", "--timeout", "30s")
 }
 
+func TestAResponderRetriesAStoredRequest(t *testing.T) {
+	t.Parallel()
+	sh := clitest.NewShell(t)
+	sh.StartPeer("till")
+	sh.Listen("--topic", "door", "--reply", "--exec", `echo "attempt $HEARSAY_ATTEMPT"; test "$HEARSAY_ATTEMPT" = 2`)
+	answers := sh.Listen("--topic", "answers", "--count", "1")
+	sh.Send("--topic", "door", "--header", "reply-to=answers", "open")
+	answers.WaitFor("attempt 2")
+}
+
 func TestAskNamesTheResponderAcrossABridge(t *testing.T) {
 	t.Parallel()
 	office, panel := clitest.NewShell(t), clitest.NewShell(t)
