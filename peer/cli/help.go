@@ -161,7 +161,7 @@ var listenPage = usage.Page{
 		{Title: "Output", Flags: "json"},
 		{Title: "Where to begin", Flags: "current history since resume wait"},
 		{Title: "When to end", Flags: "count timeout until allow-incomplete require-complete allow-alone"},
-		{Title: "A command for each message", Flags: "exec exec-timeout max-attempts dead-letter reply drain"},
+		{Title: "A command for each message", Flags: "exec exec-timeout max-attempts dead-letter reply parallel drain"},
 		{Title: "Named readers and consumer groups", Flags: "name consumer-group share window"},
 	},
 }
