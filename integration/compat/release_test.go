@@ -70,6 +70,7 @@ func TestEarlierReleasesKeepWorking(t *testing.T) {
 	current := compile(t, filepath.Join("..", ".."))
 	stone := compile(t, unpack(t, steppingStone))
 	t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // where peers leave notes
+	t.Run("unreleased", func(t *testing.T) { withFolderIDs(t, builds{old: current, stone: stone, current: current}) })
 	for i, release := range releases {
 		t.Run(release.commit, func(t *testing.T) {
 			if i < len(releases)-1 {
@@ -108,6 +109,8 @@ func inOneMesh(t *testing.T, b builds) {
 	b.upgrade(t, "an old peer gets a saved log", anOldPeerGetsASavedLog)
 	b.upgrade(t, "members of two releases in one group", membersOfTwoReleasesShareAGroup)
 	b.upgrade(t, "a read by time hears from a distant peer", aDistantMachineAnswers)
+	b.upgrade(t, "namesakes are upgraded and downgraded", namesakesChangeRelease)
+	b.upgrade(t, "an old peer marks a machine that is then renamed", aMarkedMachineIsRenamed)
 	b.bothWays(t, "values cross", valuesCross)
 	b.bothWays(t, "requests cross", requestsCross)
 	b.bothWays(t, "copies cross", copiesCross)
@@ -182,6 +185,14 @@ func withBundlesAndBridgeNames(t *testing.T, b builds) {
 func withFloors(t *testing.T, b builds) {
 	withBundlesAndBridgeNames(t, b)
 	b.upgrade(t, "a position with floors", floorsOpen)
+	b.upgrade(t, "a machine is renamed at its upgrade", aRenamedFolderOpens)
+	b.upgrade(t, "the notes of a later release", laterNotesAreHarmless)
+}
+
+// withFolderIDs has the checks for the first release after 0.11.0. Until that exists, today's programs write the data.
+func withFolderIDs(t *testing.T, b builds) {
+	b.upgrade(t, "the notes of the boot and of the folder", notesOpen)
+	b.upgrade(t, "the records of namesakes", namesakeRecordsOpen)
 }
 
 // beside runs a check beside others, since most of each is waiting. Checks that set variables cannot.

@@ -48,6 +48,7 @@ func Embed(cfg node.Config, pause PauseFunc, api string, in io.Reader, out io.Wr
 		_ = out.Close() // out is a pipe, so closing it cannot fail
 	}
 	cfg.Network = s.Network(node.SystemNetwork())
+	cfg.Unlisted = true // a lab knows its peers
 	cfg.Watch = both(s.Tell, cfg.Watch)
 	n, err := node.Start(cfg)
 	if err != nil {

@@ -17,50 +17,31 @@ type AbsentMachine struct {
 	Vanished bool `json:"vanished,omitempty"` // True if a running peer saw the missing machine vanish. Otherwise it may have stopped cleanly while no other peer ran
 }
 
-// absencesValidFor is how long an unchanged roster's list is reused. Its entries expire with time.
-const absencesValidFor = time.Minute
-
 // removalShownFor is how long a removed machine stays in the list. A monitor needs that, because a
 // machine can be stopped and removed between two scrapes.
 const removalShownFor = time.Hour
 
-// absences caches the absent machines for the status, because listing them reads all kept values.
-// Only the event loop accesses it.
-type absences struct {
-	list     []AbsentMachine
-	listedAt time.Time
-	revision uint64 // The revision of the roster at listedAt.
-}
-
-// refresh lists the machines again if the list may be out of date.
-func (a *absences) refresh(roster *roll.Roster, log *journal.Log, now time.Time) {
-	revision := log.ValueTable().RosterRevision()
-	if revision == a.revision && now.Sub(a.listedAt) < absencesValidFor {
-		return
+// addAbsent adds the absent machines to status, except those that have returned before their new record.
+func addAbsent(status *Status, roster *roll.Roster, log *journal.Log, now time.Time) {
+	near := roll.Runs{ID(status.ID): status.Name}
+	for _, l := range status.Links {
+		near[ID(l.ID)] = l.Name
 	}
-	*a = absences{listedAt: now, revision: revision}
-	for _, m := range roster.Machines() {
+	for _, m := range roster.Machines(now, near) {
 		if m.Marked() {
-			a.list = append(a.list, AbsentMachine{Name: m.Name, State: "missing", AwayMS: m.Away(now).Milliseconds(), Vanished: m.Dated})
+			status.Absent = append(status.Absent, AbsentMachine{Name: m.Name, State: "missing", AwayMS: m.Away(now).Milliseconds(), Vanished: m.Dated})
 		}
 	}
-	for _, m := range roster.Stopped(now) {
-		a.list = append(a.list, AbsentMachine{Name: m.Name, State: "stopped", AwayMS: m.Away.Milliseconds()})
+	for _, m := range roster.Stopped(now, near) {
+		status.Absent = append(status.Absent, AbsentMachine{Name: m.Name, State: "stopped", AwayMS: m.Away(now).Milliseconds()})
 	}
 	for _, m := range roster.Removals(now) {
-		if ago := max(log.Instant(now)-m.At, 0); ago < removalShownFor {
-			a.list = append(a.list, AbsentMachine{Name: m.Name, State: "removed", AwayMS: ago.Milliseconds()})
+		ago := max(log.Instant(now)-m.At, 0)
+		if ago >= removalShownFor || m.Name == status.Name {
+			continue
 		}
-	}
-}
-
-// addTo adds the machines to status, except those that have returned before their new record.
-func (a *absences) addTo(status *Status, now time.Time) {
-	for _, m := range a.list {
-		isNeighbor := slices.ContainsFunc(status.Links, func(l LinkStatus) bool { return l.Name == m.Name })
-		if m.Name != status.Name && !isNeighbor {
-			m.AwayMS += now.Sub(a.listedAt).Milliseconds()
-			status.Absent = append(status.Absent, m)
+		if !slices.ContainsFunc(status.Links, func(l LinkStatus) bool { return l.Name == m.Name }) {
+			status.Absent = append(status.Absent, AbsentMachine{Name: m.Name, State: "removed", AwayMS: ago.Milliseconds()})
 		}
 	}
 }

@@ -33,7 +33,10 @@ func newRevertedSite(t *testing.T, edit func(*Config)) *revertedSite {
 	s.net.partition(func(a, b netip.Addr) bool { return a.As4()[3]%2 != b.As4()[3]%2 })
 	s.net.latency = func() time.Duration { return 5 * time.Millisecond }
 	s.office = s.start(1, 1, s.withFolder)
-	s.standIn = s.start(2, 1, s.withFolder)
+	s.standIn = s.start(2, 1, func(i int, c *Config) {
+		s.withFolder(i, c)
+		c.Unlisted = true // The office must not miss it.
+	})
 	s.past = s.startTill(3, 1)
 	s.till = s.startTill(4, 1)
 	time.Sleep(5 * time.Second)

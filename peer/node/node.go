@@ -46,7 +46,6 @@ type Node struct {
 	// These parts are in this package, beside the exported types that they serve.
 	reading    *reading      // subscriptions, feeds and snapshots
 	services   *services     // requests, members and presence
-	absences   absences      // the missing and stopped machines, for the status
 	roster     *roll.Roster  // the machines of the mesh, and which are missing
 	bundler    *mesh.Bundler // writes the bundles that keep readers' positions short
 	shortfalls *shortfalls   // senders that have got too few copies

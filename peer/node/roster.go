@@ -16,7 +16,7 @@ import (
 )
 
 // MissingMember is a machine that was in the mesh, did not shut down cleanly, and does not answer.
-// Only peers that set Config.Roster can be listed as missing.
+// Only peers with Config.Data or Config.Roster can be listed as missing.
 type MissingMember struct {
 	Name    string `json:"name"`
 	Addr    string `json:"addr"`    // the machine's last known address
@@ -39,7 +39,7 @@ var ErrNotMissing = errors.New("no machine of that name is missing")
 func (n *Node) startRoster() *roll.Roster {
 	cfg := &n.cfg
 	return n.shell.Mesh.StartRoster(roll.Config{
-		Listed:  cfg.Roster && !cfg.visitor(),
+		Listed:  cfg.listed(),
 		Release: cfg.release(),
 		Addr:    func() string { return n.links.OwnAddr().String() },
 		Rand:    shell.NewRand(cfg.Seed),
@@ -53,7 +53,7 @@ func (n *Node) startRoster() *roll.Roster {
 }
 
 // ForgetMember removes a missing or stopped machine from the result of Members, at all peers. The machine is listed again if it
-// returns.
+// returns. If several machines have the name, it removes all of them that are missing or stopped, and none that is present.
 func (n *Node) ForgetMember(ctx context.Context, name string) error {
 	asking, cancel := context.WithTimeout(ctx, DefaultMembersFor)
 	defer cancel()
@@ -62,7 +62,9 @@ func (n *Node) ForgetMember(ctx context.Context, name string) error {
 		return err
 	}
 	var awaited []string // A peer may wait for a machine that has no record.
-	err = n.shell.Call(ctx, func(time.Time) {
+	var topics []string
+	err = n.shell.Call(ctx, func(now time.Time) {
+		topics = n.roster.AbsentTopics(now, name, list.present())
 		awaited = append(n.shell.Mesh.Suspended().Machines, n.shell.Mesh.AwaitedForValues()...)
 	})
 	if err != nil {
@@ -71,9 +73,13 @@ func (n *Node) ForgetMember(ctx context.Context, name string) error {
 	if err := list.checkMissing(name); err != nil && !slices.Contains(awaited, name) {
 		return err
 	}
-	post := roll.RecordPost(name, nil)
-	_, err = n.sender.Post(ctx, &post, sending.Options{})
-	return err
+	for _, topic := range topics {
+		post := roll.RemovalPost(topic)
+		if _, err := n.sender.Post(ctx, &post, sending.Options{}); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // checkMissing returns an error unless name is a missing or stopped machine.
@@ -84,7 +90,7 @@ func (l *MemberList) checkMissing(name string) error {
 		return nil
 	case slices.ContainsFunc(l.Stopped, func(m StoppedMember) bool { return m.Name == name }):
 		return nil
-	case l.present()[name]:
+	case l.isPresent(name):
 		return fmt.Errorf("%w: %q is in the mesh; stop its peer first", ErrNotMissing, name)
 	case alike >= 0:
 		return fmt.Errorf("%w: upper and lower case differ; did you mean %q?", ErrNotMissing, l.Missing[alike].Name)
@@ -94,21 +100,31 @@ func (l *MemberList) checkMissing(name string) error {
 	return fmt.Errorf("%w: check the spelling; `hearsay members` lists those that are (%d, such as %q)", ErrNotMissing, len(l.Missing), l.Missing[0].Name)
 }
 
-// present returns the names of the peers that answered, or that have a link to a peer that answered.
-func (l *MemberList) present() map[string]bool {
-	names := map[string]bool{}
+// present returns the peers that answered, or that have a link to a peer that answered.
+func (l *MemberList) present() roll.Runs {
+	runs := roll.Runs{}
 	for _, m := range l.Members {
-		names[m.Name] = true
+		runs[ID(m.ID)] = m.Name
 	}
 	for _, m := range l.Silent {
-		names[m.Name] = true
+		runs[ID(m.ID)] = m.Name
 	}
-	return names
+	return runs
+}
+
+// isPresent reports whether a peer with the given name is present.
+func (l *MemberList) isPresent(name string) bool {
+	for _, present := range l.present() {
+		if present == name {
+			return true
+		}
+	}
+	return false
 }
 
 // addMissing adds the roster's machines that are not present to l.Missing.
 func (l *MemberList) addMissing(roster *roll.Roster, asked, now time.Time) {
-	for _, m := range roll.Absent(roster.Machines(), asked, l.present()) {
+	for _, m := range roster.Missing(now, asked, l.present()) {
 		l.Missing = append(l.Missing, MissingMember{Name: m.Name, Addr: m.Addr, Release: m.Release, AwayMS: m.Away(now).Milliseconds()})
 		if !m.Marked() {
 			// No peer has marked the machine as missing yet. Its neighbors keep no roster, or have not checked yet.
@@ -121,10 +137,7 @@ func (l *MemberList) addMissing(roster *roll.Roster, asked, now time.Time) {
 // addStopped adds the stopped machines to l.Stopped. It skips a machine that is present: that machine has returned, and its
 // updated record is still in flight.
 func (l *MemberList) addStopped(roster *roll.Roster, now time.Time) {
-	present := l.present()
-	for _, m := range roster.Stopped(now) {
-		if !present[m.Name] {
-			l.Stopped = append(l.Stopped, StoppedMember{Name: m.Name, AwayMS: m.Away.Milliseconds()})
-		}
+	for _, m := range roster.Stopped(now, l.present()) {
+		l.Stopped = append(l.Stopped, StoppedMember{Name: m.Name, AwayMS: m.Away(now).Milliseconds()})
 	}
 }

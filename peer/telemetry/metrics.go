@@ -239,12 +239,7 @@ func (m *metrics) observeStatus(o metric.Observer, s *node.Status) {
 	o.ObserveInt64(m.knownLosses, int64(s.Messages.KnownLosses))
 	o.ObserveInt64(m.possibleLosses, int64(s.Messages.PossibleLosses))
 	o.ObserveInt64(m.givenUp, int64(s.Messages.GivenUp))
-	for _, machine := range s.Absent {
-		o.ObserveInt64(m.away, machine.AwayMS/1000, metric.WithAttributes(keyMachine.String(machine.Name), keyState.String(machine.State)))
-		if machine.Vanished {
-			o.ObserveInt64(m.vanished, machine.AwayMS/1000, metric.WithAttributes(keyMachine.String(machine.Name)))
-		}
-	}
+	m.observeAbsent(o, s.Absent)
 	o.ObserveInt64(m.grafts, int64(s.Messages.Grafts))
 	o.ObserveInt64(m.prunes, int64(s.Messages.Prunes))
 	o.ObserveInt64(m.announced, int64(s.Announce.Sent))

@@ -3,6 +3,7 @@ package mesh
 import (
 	"time"
 
+	"hearsay/internal/core/kv/rounds"
 	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/log/lack"
 	"hearsay/internal/core/member/overlay"
@@ -23,6 +24,7 @@ func (m *Mesh) StartRoster(cfg RosterConfig) *roll.Roster {
 	peer := roll.Peer{
 		ID: m.cfg.ID, Name: m.cfg.Name, Visitor: m.cfg.SendOnly || m.cfg.ShortLived, Retain: m.cfg.Retain,
 		Log: m.Log(), KnowsValues: m.KnowsValues,
+		HasJoined: func() bool { return m.rounds.State() == rounds.Complete || m.rounds.State() == rounds.Overflowed },
 	}
 	m.roster = roll.New(cfg, peer, m.started)
 	m.Log().Consult(m.judgeRead)
@@ -48,7 +50,7 @@ func (m *Mesh) AwaitedForValues() []string {
 		return nil
 	}
 	var known []string
-	for _, machine := range m.roster.Machines() {
+	for _, machine := range m.roster.Machines(m.Log().Now(), nil) {
 		known = append(known, machine.Name)
 	}
 	return m.rounds.Awaited(known)
@@ -81,7 +83,7 @@ func (m *Mesh) judgeRead(q lack.Query) lack.Verdict {
 func (m *Mesh) rosterLinkUp(l *noteLink) {
 	if m.roster != nil && l.isLongLived() {
 		m.hasMet = true
-		m.roster.LinkUp(m.Log().Now(), l.conn, l.name)
+		m.roster.LinkUp(m.Log().Now(), l.conn, l.id, l.name)
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 // roster is the list of machines at one run of a peer.
 type roster interface {
 	Tend(now time.Time)
-	Leave()
+	Leave(now time.Time)
 }
 
 // KeepRosters registers each long-running peer that starts from now on as one of the site's machines. Replay
@@ -77,6 +77,6 @@ func (h *Host) tendRoster() (published bool) {
 
 func (h *Host) leaveRoster() {
 	if h.roster != nil {
-		h.roster.Leave()
+		h.roster.Leave(h.local())
 	}
 }

@@ -107,7 +107,7 @@ func (u *Users) Remove(h *Host) {
 		if !at.longRunning() {
 			continue
 		}
-		_, err := at.publisher.send(roll.RecordPost(h.Name, nil))
+		_, err := at.publisher.send(roll.RemovalPost(roll.Topic(h.Name)))
 		if err == nil {
 			at.tell("removes %s", h.Name)
 			u.oracle.Remove()

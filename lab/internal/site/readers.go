@@ -66,6 +66,10 @@ const (
 )
 
 func presenceOf(peer string, machines []Machine) presence {
+	// A reader's record has only a name, so a namesake that is present may be its peer.
+	if slices.ContainsFunc(machines, func(m Machine) bool { return m.Name == peer && !m.Missing && !m.Stopped }) {
+		return peerPresent
+	}
 	i := slices.IndexFunc(machines, func(m Machine) bool { return m.Name == peer })
 	switch {
 	case i >= 0 && machines[i].Missing:

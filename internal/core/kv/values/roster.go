@@ -2,6 +2,7 @@ package values
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -11,6 +12,9 @@ import (
 const (
 	// RosterTopics is the topic prefix of the machines' records. The machine's name follows.
 	RosterTopics = "$hearsay/member/"
+	// NamesakeTopics is the topic prefix for a machine whose name another machine has too. The name and the ID of the
+	// machine's data folder follow.
+	NamesakeTopics = "$hearsay/namesake/"
 	// MaxRoster is how many machines may have a record: ten times the largest site that was tested. Further machines get no
 	// record.
 	MaxRoster = 1024
@@ -34,14 +38,31 @@ func (c *tally) add(v *Value, sign int) {
 	c.bytes += sign * v.weight
 }
 
-func isRoster(topic string, text int) bool {
-	return strings.HasPrefix(topic, RosterTopics) && text <= maxRosterText
+// IsRosterTopic reports whether a topic is that of a machine's record.
+func IsRosterTopic(topic string) bool {
+	return strings.HasPrefix(topic, RosterTopics) || strings.HasPrefix(topic, NamesakeTopics)
 }
+
+func isRoster(topic string, text int) bool { return IsRosterTopic(topic) && text <= maxRosterText }
 
 func (v *Value) isRoster() bool { return isRoster(v.Topic, len(v.Text)) }
 
 // RosterRevision returns a number that increases whenever a machine's record or its deletion enters or leaves the table.
 func (t *Table) RosterRevision() uint64 { return t.roster.changes }
+
+// Roster returns the machines' records and their deletions, sorted by topic. The list is valid until the table changes.
+func (t *Table) Roster() []*Value { return t.machines }
+
+// countMachine adds v to the roster if sign is 1, and removes it if sign is -1.
+func (t *Table) countMachine(v *Value, sign int) {
+	t.roster.add(v, sign)
+	i, _ := slices.BinarySearchFunc(t.machines, v.Topic, func(v *Value, topic string) int { return strings.Compare(v.Topic, topic) })
+	if sign > 0 {
+		t.machines = slices.Insert(t.machines, i, v)
+	} else {
+		t.machines = slices.Delete(t.machines, i, i+1)
+	}
+}
 
 func (t *Table) checkRosterRoom(topic string) error {
 	if old := t.byTopic[topic]; t.roster.count < MaxRoster || old != nil && !old.Deleted() {

@@ -36,6 +36,7 @@ type Evidence struct {
 	suspicions timing.Suspicions   // which resumed readers may have skipped a message because its date was wrong
 	exposure   exposure            // the latest time before this run at which a reader may have started here
 	boot       boot                // the boot of this peer's machine, if the shell knows it
+	identity   Identity            // the identity of this peer's data folder
 
 	news       []fact        // the updates that are queued for sending to the neighbors
 	mustResend bool          // the field news has overflowed, so the whole state must be sent again

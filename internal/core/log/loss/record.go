@@ -91,6 +91,7 @@ func (e *Evidence) savedFacts(log Log) []fact {
 	facts = append(facts, e.suspicionFacts()...)
 	facts = append(facts, e.exposure.facts()...)
 	facts = append(facts, e.bootFacts()...)
+	facts = append(facts, e.identity.facts()...)
 	gone, mark := e.goneHere(log, e.limits.absences)
 	facts = append(facts, gone.facts(wire.NoteGone)...)
 	facts = append(facts, mark.facts()...)
@@ -208,6 +209,8 @@ func (e *Evidence) restoreFact(log Log, f fact, written, outage time.Duration) {
 		e.continuity.saved.add(f.subject)
 	case noteAbandoned:
 		d.abandoned = append(d.abandoned, f.absence())
+	case noteFolder:
+		e.identity = Identity{ID: f.subject, Made: f.at}
 	case notePartial:
 		d.partialTable = true
 	case noteLinked:

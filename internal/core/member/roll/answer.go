@@ -110,7 +110,17 @@ func (r *Roster) keeps(now time.Time, published time.Duration) bool {
 }
 
 func (r *Roster) takeAnswer(now time.Time, m *journal.Message) {
-	last := r.check.answers[m.Name]
+	if len(r.check.answers) == 0 {
+		return
+	}
+	r.updateAnswer(now, r.check.answers[m.Name], m)
+	if machine := r.directory(now).find(m.Origin.ID(), m.Name); machine != nil {
+		r.updateAnswer(now, r.check.answers[machine.Topic], m)
+	}
+}
+
+// updateAnswer stores the answer m in last, unless it is an older one. last is nil if no read needs it.
+func (r *Roster) updateAnswer(now time.Time, last *answered, m *journal.Message) {
 	if last == nil {
 		return
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/kv/values"
+	"hearsay/internal/core/wire"
 )
 
 // These are the topics of a roll call's transient messages. Their payloads are defined in answer.go.
@@ -43,7 +44,7 @@ type Result struct {
 	DoubtedAt time.Time // machines that have not answered count as missing since this time
 	Prompt    bool      // DoubtedAt is when the absence may have started; if false, it was noticed by chance
 	CalledAt  time.Time
-	Answered  map[string]bool // the names of the machines that have answered
+	Answered  Runs // the peers that have answered
 }
 
 // Doubt plans a roll call, because a machine may have just gone missing.
@@ -78,9 +79,9 @@ func (c *Call) Called(now time.Time) {
 }
 
 // Answered records that a machine has answered the current roll call.
-func (c *Call) Answered(name string) {
+func (c *Call) Answered(id wire.ID, name string) {
 	if c.open != nil && len(c.open.Answered) < values.MaxRoster {
-		c.open.Answered[name] = true
+		c.open.Answered[id] = name
 	}
 }
 
@@ -108,7 +109,7 @@ func (c *Call) Advance(now time.Time, send func() bool) *Result {
 	doubtedAt := c.doubtedAt
 	c.doubtedAt = time.Time{}
 	if send() {
-		c.open = &Result{DoubtedAt: doubtedAt, Prompt: c.prompt, CalledAt: now, Answered: map[string]bool{}}
+		c.open = &Result{DoubtedAt: doubtedAt, Prompt: c.prompt, CalledAt: now, Answered: Runs{}}
 		c.lastAt = now
 	}
 	return nil

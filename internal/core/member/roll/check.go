@@ -42,11 +42,12 @@ type check struct {
 	seriesAt time.Time // when the current uninterrupted series of calls started
 	wakeAt   time.Time // when to wake the waiting reads because an answer has arrived; otherwise zero
 
-	answers map[string]*answered // by peer name; only for the peers that the last read needed
+	answers map[string]*answered // by distantPeer.key; only for the peers that the last read needed
 }
 
 // distantPeer is a peer that belongs to the site but is not a neighbor.
 type distantPeer struct {
+	key     string // the topic of the peer's record, or its name if it has none
 	name    string
 	listed  bool      // the peer has a record in the roster
 	missing bool      // the peer's record is marked as missing, or its link has broken
@@ -56,18 +57,19 @@ type distantPeer struct {
 }
 
 func (r *Roster) distant(now time.Time) (list []distantPeer) {
-	for _, m := range r.Machines() {
-		if r.isNear(m.Name) {
+	near := r.near(now)
+	for _, m := range r.directory(now).machines {
+		if m.state != listed || near[m.Topic] {
 			continue
 		}
-		p := distantPeer{name: m.Name, listed: true, missing: m.Marked(), known: m.Written}
+		p := distantPeer{key: m.Topic, name: m.Name, listed: true, missing: m.Marked(), known: m.Written}
 		if m.Marked() && m.Dated {
 			p.present = now.Add(-m.Away(now) - unnoticedFor)
 		}
 		list = append(list, p)
 	}
 	for _, v := range r.stillVanished(now) {
-		list = append(list, distantPeer{name: v.name, missing: true, present: v.at.Add(-unnoticedFor)})
+		list = append(list, distantPeer{key: v.name, name: v.name, missing: true, present: v.at.Add(-unnoticedFor)})
 	}
 	return list
 }
@@ -84,7 +86,7 @@ func (r *Roster) Judge(now time.Time, q lack.Query) (v lack.Verdict) {
 	peers := r.distant(now)
 	r.check.keepAnswersOf(peers)
 	for _, p := range peers {
-		answer := r.check.answers[p.name]
+		answer := r.check.answers[p.key]
 		switch {
 		case p.present.After(until):
 		case !answer.calledAt.Before(asOf):
@@ -110,9 +112,9 @@ func (r *Roster) Judge(now time.Time, q lack.Query) (v lack.Verdict) {
 func (c *check) keepAnswersOf(peers []distantPeer) {
 	kept := make(map[string]*answered, len(peers))
 	for _, p := range peers {
-		kept[p.name] = c.answers[p.name]
-		if kept[p.name] == nil {
-			kept[p.name] = new(answered)
+		kept[p.key] = c.answers[p.key]
+		if kept[p.key] == nil {
+			kept[p.key] = new(answered)
 		}
 	}
 	c.answers = kept
@@ -150,6 +152,11 @@ func (r *Roster) callForReads(now time.Time) {
 	}
 	c.callAt = time.Time{}
 	c.calledAt = now
+	r.ask(now)
+}
+
+// ask makes a roll call that all peers answer, and that marks no record.
+func (r *Roster) ask(now time.Time) {
 	r.post(CallTopic, question{Caller: r.peer.ID, At: now.Sub(r.started)}.text())
 }
 

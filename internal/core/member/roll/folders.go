@@ -8,28 +8,18 @@ import (
 // A message that no reachable peer has may still be in the data folder of another machine. This file
 // tells the broadcast layer which machines are worth waiting for.
 
-// folderHeader is a header of the deletion with which a machine leaves the roster. It has the
-// meaning of Record.Folder.
-const folderHeader = "folder"
-
-// folder describes another machine that has a data folder.
-type folder struct {
-	name   string
-	absent bool // The machine is marked as missing, or was stopped.
-}
-
 // AbsentFolders returns the sorted names of the machines with a data folder that are missing or
 // stopped.
 func (r *Roster) AbsentFolders(now time.Time) (names []string) {
-	r.Survey(now)
+	near := r.near(now)
 	alone := len(r.neighbors.linked) == 0
-	for _, f := range r.survey.folders {
-		if (f.absent || alone) && !r.isNear(f.name) {
-			names = append(names, f.name)
+	for _, m := range r.directory(now).machines {
+		if m.Folder && (m.isAbsent() || alone) && !near[m.Topic] {
+			names = append(names, m.Name)
 		}
 	}
 	slices.Sort(names)
-	return names
+	return slices.Compact(names)
 }
 
 // HasLostStranger reports whether a neighbor has left before its record arrived, and is still unknown.
@@ -40,8 +30,8 @@ func (r *Roster) HasLostStranger() bool {
 
 // IsDistantFolder reports whether a machine with a data folder is reachable only through other peers.
 func (r *Roster) IsDistantFolder(now time.Time, name string) bool {
-	r.Survey(now)
-	return !r.isNear(name) && slices.Contains(r.survey.folders, folder{name: name})
+	isPresentFolder := func(m *Machine) bool { return m.Folder && !m.isAbsent() }
+	return !r.isNear(name) && slices.ContainsFunc(r.directory(now).byName[name], isPresentFolder)
 }
 
 // Knows reports whether the roster has any information on a machine, even that it was removed. A
@@ -50,12 +40,9 @@ func (r *Roster) Knows(name string, published time.Duration) bool {
 	if r.isNear(name) {
 		return true
 	}
-	v := r.peer.Log.ValueTable().Get(Topic(name))
-	if v == nil {
-		return false
-	}
-	removed := v.Deleted() && !v.Expired && v.Name != name
-	return !removed || v.Published >= published
+	return slices.ContainsFunc(r.directory(r.peer.Log.Now()).allByName[name], func(m *Machine) bool {
+		return m.state != removed || m.expired || m.Written.Sub(r.started) >= published
+	})
 }
 
 // Removal says that another peer has deleted a machine's record.

@@ -2,7 +2,6 @@ package roll
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -17,6 +16,7 @@ import (
 func FuzzRecord(f *testing.F) {
 	f.Add("till", []byte(`{"addr":"10.0.0.1:7","release":"v0.8.0","retain_ms":600000,"away_ms":5,"dated":true}`))
 	f.Add("a/+#%2F", []byte(`{"bundles":true,"folder":true}`))
+	f.Add("till", []byte(`{"folder":true,"folder_id":"00000000000000a1","run":"0123456789abcdef0123456789abcdef"}`))
 	f.Add("till", []byte(`{"away_ms":9223372036854775807}`))
 	f.Fuzz(func(t *testing.T, name string, text []byte) {
 		r, ok := Parse(text)
@@ -27,9 +27,8 @@ func FuzzRecord(f *testing.F) {
 		if strings.ContainsAny(strings.TrimPrefix(topic, values.RosterTopics), "/+#") {
 			t.Fatalf("the name is not one level of %q", topic)
 		}
-		want := Machine{Record: r, Name: name, Written: start}
-		kept := journal.Message{Topic: topic, Text: r.Text(), Published: start}
-		if got := Machines([]journal.Message{kept}); !slices.Equal(got, []Machine{want}) {
+		want := Machine{Record: r, Name: name, Topic: topic, Written: start}
+		if got := decode(&values.Value{Topic: topic, Text: r.Text()}, start); got == nil || *got != want {
 			t.Fatalf("%+v returns as %+v", want, got)
 		}
 		if away := want.Away(start); away.Milliseconds() != r.AwayMS {

@@ -25,7 +25,7 @@ func wantCount(t *testing.T, r *Roster, limit string, want uint64) {
 func TestVanishedNeighborsBeyondTheLimitAreCounted(t *testing.T) {
 	r, _ := newRoster()
 	for i := range maxVanished + 2 {
-		r.LinkUp(start, wire.Conn(i), fmt.Sprint("old-", i))
+		r.LinkUp(start, wire.Conn(i), wire.ID(fmt.Sprint(i)), fmt.Sprint("old-", i))
 		r.LinkDown(start, wire.Conn(i), true)
 	}
 	wantCount(t, r, "roster-vanished", 2)
@@ -49,7 +49,7 @@ func TestTheOldestStoppedMachinesAreLeftOutAndCounted(t *testing.T) {
 		at := log.Instant(start) + time.Duration(i)*time.Second
 		log.ValueTable().Offer(at, &values.Arrival{Head: &wire.Head{Topic: Topic(name), Version: 1}, Seq: 1, Name: name, Published: at})
 	}
-	if list := r.Stopped(start.Add(10 * time.Minute)); len(list) != maxStopped || list[0].Name != "m001" {
+	if list := r.Stopped(start.Add(10*time.Minute), nil); len(list) != maxStopped || list[0].Name != "m001" {
 		t.Errorf("the list is %v", list)
 	}
 	wantCount(t, r, "roster-stopped", 1)

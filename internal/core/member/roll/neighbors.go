@@ -19,33 +19,45 @@ const (
 
 // neighbors is what the roster knows about this peer's links.
 type neighbors struct {
-	linked     map[wire.Conn]string // the names of the long-lived neighbors that have reported which messages they have
-	unlinkedAt time.Time            // when a link in the map linked last ended; initially the peer's start
-	vanished   []vanished           // the oldest first
-	stranger   string               // the first neighbor that left while the roster had no information on it
+	linked     map[wire.Conn]neighbor // the long-lived neighbors that have reported which messages they have
+	unlinkedAt time.Time              // when a link in the map linked last ended; initially the peer's start
+	vanished   []vanished             // the oldest first
+	stranger   string                 // the first neighbor that left while the roster had no information on it
+
+	near       map[string]bool // caches the result of Roster.near; nil after a change of the links
+	nearBuilds uint64          // the field builds of the directory from which near was computed
+}
+
+// neighbor is the peer at the other end of a link.
+type neighbor struct {
+	id   wire.ID
+	name string
 }
 
 // vanished is a former neighbor that has no record: a Go program that is not listed.
 type vanished struct {
-	name     string
+	neighbor
 	at       time.Time // when the link broke
 	revision uint64    // the revision of the neighbor's deleted record when the link broke; 0 if there was none
 }
 
 // LinkUp is called when a long-lived neighbor has reported which messages it has.
-func (r *Roster) LinkUp(now time.Time, conn wire.Conn, name string) {
+func (r *Roster) LinkUp(now time.Time, conn wire.Conn, id wire.ID, name string) {
 	r.noteRunning(now)
-	r.neighbors.linked[conn] = name
+	r.neighbors.linked[conn] = neighbor{id, name}
+	r.neighbors.near = nil
 	r.neighbors.forget(name)
-	r.noteSeen(name)
+	r.noteSeen(now, id, name)
 }
 
 // LinkDown is called when a link has ended. broke is true if neither side closed the link on purpose.
 func (r *Roster) LinkDown(now time.Time, conn wire.Conn, broke bool) {
 	r.noteRunning(now)
 	n := &r.neighbors
-	name, counted := n.linked[conn]
+	peer, counted := n.linked[conn]
+	name := peer.name
 	delete(n.linked, conn)
+	n.near = nil
 	// Even a link that was closed cleanly may have been the last path to other machines.
 	if counted || broke {
 		r.doubt(now)
@@ -57,8 +69,8 @@ func (r *Roster) LinkDown(now time.Time, conn wire.Conn, broke bool) {
 	if !r.HasLostStranger() && !r.Knows(name, 0) {
 		n.stranger = name
 	}
-	_, listed := r.recordOf(Topic(name))
-	if !broke || listed || r.isNear(name) {
+	m := r.directory(now).find(peer.id, name)
+	if !broke || m != nil && m.state == listed || r.isNear(name) {
 		return
 	}
 	n.forget(name)
@@ -66,7 +78,7 @@ func (r *Roster) LinkDown(now time.Time, conn wire.Conn, broke bool) {
 		r.limits["roster-vanished"]++
 		n.vanished = slices.Delete(n.vanished, 0, 1)
 	}
-	n.vanished = append(n.vanished, vanished{name: name, at: now, revision: r.revisionOf(Topic(name))})
+	n.vanished = append(n.vanished, vanished{neighbor: peer, at: now, revision: r.revisionOf(Topic(name))})
 }
 
 // MissesRecently reports whether this peer has recently become isolated: it has no neighbor, knows of some other peer, and has
@@ -79,11 +91,41 @@ func (r *Roster) MissesRecently(now time.Time) bool {
 // isNear reports whether name belongs to this peer or to a neighbor.
 func (r *Roster) isNear(name string) bool {
 	for _, linked := range r.neighbors.linked {
-		if linked == name {
+		if linked.name == name {
 			return true
 		}
 	}
 	return name == r.peer.Name
+}
+
+// near returns the topics of the machines that are this peer or a neighbor. The caller must not change the map.
+func (r *Roster) near(now time.Time) map[string]bool {
+	d, n := r.directory(now), &r.neighbors
+	if n.near != nil && n.nearBuilds == d.builds {
+		return n.near
+	}
+	runs := Runs{r.peer.ID: r.peer.Name}
+	for _, linked := range n.linked {
+		runs[linked.id] = linked.name
+	}
+	n.near = d.findAll(runs)
+	n.nearBuilds = d.builds
+	for _, m := range d.machines {
+		if r.isOwn(m) {
+			n.near[m.Topic] = true
+		}
+	}
+	return n.near
+}
+
+// isLinked reports whether the peer with the given ID is a neighbor.
+func (n *neighbors) isLinked(id wire.ID) bool {
+	for _, linked := range n.linked {
+		if linked.id == id {
+			return true
+		}
+	}
+	return false
 }
 
 func (n *neighbors) forget(name string) {
@@ -95,7 +137,9 @@ func (n *neighbors) forget(name string) {
 func (r *Roster) stillVanished(now time.Time) []vanished {
 	n := &r.neighbors
 	n.vanished = slices.DeleteFunc(n.vanished, func(v vanished) bool {
-		return now.Sub(v.at) > vanishedFor || r.revisionOf(Topic(v.name)) != v.revision
+		m := r.directory(now).byRun[v.id]
+		hasRecord := m != nil && m.state == listed
+		return hasRecord || now.Sub(v.at) > vanishedFor || r.revisionOf(Topic(v.name)) != v.revision
 	})
 	return n.vanished
 }

@@ -13,6 +13,8 @@
 // So an idle mesh sends and writes nothing. A marked record only says when an absence started. To find out which machines are
 // missing now, a peer must check which machines answer now.
 //
+// A machine with a data folder is identified by that folder (identity.go), and any other machine by its name.
+//
 // The deleted records show which machines were stopped cleanly ([Roster.Stopped]).
 //
 // A read of a time range asks the roster whether a machine may have messages that this peer lacks ([Roster.Judge]).
@@ -20,11 +22,12 @@ package roll
 
 import (
 	"encoding/json"
+	"net/netip"
 	"strings"
 	"time"
 
 	"hearsay/internal/core/kv/values"
-	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/send/outbox"
 	"hearsay/internal/core/wire"
 )
 
@@ -44,15 +47,52 @@ type Record struct {
 	Bundles bool `json:"bundles,omitempty"`
 	// Folder is true if the machine has a data folder. A stored record of a release up to 0.8.0 lacks the field.
 	Folder bool `json:"folder,omitempty"`
+	// FolderID identifies the data folder, and Run is the peer's ID in the run that the record describes. Both are empty
+	// without a folder. Releases up to 0.11.0 do not write them, and drop them when they mark a record.
+	FolderID string  `json:"folder_id,omitempty"`
+	Run      wire.ID `json:"run,omitempty"`
 }
 
-// Topic returns the topic of a machine's record.
+// These are headers of the deletion with which a machine leaves the roster. Each has the meaning of a field of Record.
+const (
+	addrHeader     = "addr"
+	bundlesHeader  = "bundles"
+	folderHeader   = "folder"
+	folderIDHeader = "folder-id"
+)
+
+// removedHeader marks a deletion as a removal. A namesake's deletion would otherwise look like the machine's own.
+const removedHeader = "removed"
+
+// Topic returns the topic of a machine's record, unless a namesake has taken that topic.
 func Topic(name string) string { return values.RosterTopics + escape.Replace(name) }
 
-// Filters returns the topic filters that match all records.
-func Filters() []wire.Filter {
-	all, _ := wire.ParseFilter(values.RosterTopics + "#") // the constant filter is valid
-	return []wire.Filter{all}
+// namesakeTopic returns the topic of a machine that shares its name. Releases up to 0.11.0 ignore it.
+func namesakeTopic(name, folderID string) string {
+	return values.NamesakeTopics + escape.Replace(name) + "/" + folderID
+}
+
+// nameOf returns the name of the machine whose record has the given topic.
+func nameOf(topic string) (name string, ok bool) {
+	if rest, isNamesake := strings.CutPrefix(topic, values.NamesakeTopics); isNamesake {
+		level, _, found := strings.Cut(rest, "/")
+		return unescape.Replace(level), found
+	}
+	name = unescape.Replace(strings.TrimPrefix(topic, values.RosterTopics))
+	return name, topic == Topic(name)
+}
+
+// recordPost returns the message that sets a machine's record, or deletes the record if text is empty. The message is
+// transient, so no saved log contains it. Its header makes each peer save the value to disk soon.
+func recordPost(topic string, text []byte) outbox.Post {
+	return outbox.Post{Topic: topic, Text: text, Keep: true, Transient: true, Headers: []wire.Header{{Key: values.UrgentHeader, Value: "1"}}}
+}
+
+// RemovalPost returns the message that removes the machine with the given topic from the roster.
+func RemovalPost(topic string) outbox.Post {
+	post := recordPost(topic, nil)
+	post.Headers = append(post.Headers, wire.Header{Key: removedHeader, Value: "1"})
+	return post
 }
 
 // escape turns a name, which may contain wildcards or slashes, into a single topic level.
@@ -74,6 +114,15 @@ func Parse(text []byte) (r Record, ok bool) {
 	return r, err == nil && min(r.AwayMS, r.RetainMS) >= 0 && max(r.AwayMS, r.RetainMS) <= most
 }
 
+// isAt reports whether the record has the given address. A peer that has no link may not know its address.
+func (r Record) isAt(addr string) bool {
+	if r.Addr != addr {
+		return false
+	}
+	parsed, err := netip.ParseAddrPort(addr)
+	return err == nil && !parsed.Addr().IsUnspecified()
+}
+
 // Marked reports whether the record is marked as missing, because the machine did not answer a roll call.
 func (r Record) Marked() bool { return r.AwayMS > 0 }
 
@@ -84,41 +133,4 @@ func (r Record) Mark(away, retain time.Duration) (marked Record, ttl time.Durati
 	r.AwayMS = max(away.Milliseconds(), 1)
 	retain = max(retain, time.Duration(r.RetainMS)*time.Millisecond)
 	return r, max(retain-away, time.Millisecond)
-}
-
-// Machine is a record together with the machine's name and the time at which the record was written.
-type Machine struct {
-	Record
-	Name    string
-	Written time.Time
-}
-
-// Machines decodes the roster's records among the given kept values.
-func Machines(kept []journal.Message) (list []Machine) {
-	for i := range kept {
-		name, named := strings.CutPrefix(kept[i].Topic, values.RosterTopics)
-		if record, ok := Parse(kept[i].Text); named && ok {
-			list = append(list, Machine{Record: record, Name: unescape.Replace(name), Written: kept[i].Published})
-		}
-	}
-	return list
-}
-
-// Away returns how long the machine has been missing, or zero if its record is not marked.
-func (m *Machine) Away(now time.Time) time.Duration {
-	if !m.Marked() {
-		return 0
-	}
-	return max(now.Sub(m.Written), 0) + time.Duration(m.AwayMS)*time.Millisecond
-}
-
-// Absent returns the machines that have not answered a request that was sent at the time asked. It omits machines that joined
-// later, because they did not receive the request.
-func Absent(machines []Machine, asked time.Time, answered map[string]bool) (absent []Machine) {
-	for _, m := range machines {
-		if !answered[m.Name] && (m.Marked() || m.Written.Before(asked)) {
-			absent = append(absent, m)
-		}
-	}
-	return absent
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/kv/values"
 	"hearsay/internal/core/wire"
 )
 
@@ -14,16 +14,18 @@ var start = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 func TestEachNameHasATopicAndComesBack(t *testing.T) {
 	for _, name := range []string{"till-3", "a+b", "#", "a/b", "100%2B"} {
 		record := Record{Addr: "10.0.0.1:49152", Release: "v1", RetainMS: 5}
-		got := Machines([]journal.Message{{Topic: Topic(name), Text: record.Text()}})
-		if wire.CheckTopic(Topic(name)) != nil || len(got) != 1 || got[0].Name != name || got[0].Record != record {
-			t.Errorf("%q has the topic %q, and comes back as %+v", name, Topic(name), got)
+		for _, topic := range []string{Topic(name), namesakeTopic(name, formatID(1))} {
+			got := decode(&values.Value{Topic: topic, Text: record.Text()}, start)
+			if wire.CheckTopic(topic) != nil || got == nil || got.Name != name || got.Record != record {
+				t.Errorf("%q has the topic %q, and comes back as %+v", name, topic, got)
+			}
 		}
 	}
 }
 
 func TestWhatIsNoRecordIsNoMachine(t *testing.T) {
 	for _, text := range []string{"", "on", `{"away_ms":-1}`, `{"retain_ms":9223372036854775807}`} {
-		if got := Machines([]journal.Message{{Topic: Topic("a"), Text: []byte(text)}}); got != nil {
+		if got := decode(&values.Value{Topic: Topic("a"), Text: []byte(text)}, start); got != nil && got.state == listed {
 			t.Errorf("%q gives %+v", text, got)
 		}
 	}
@@ -41,9 +43,15 @@ func TestAMarkLivesForTheLongerRetention(t *testing.T) {
 }
 
 func TestAMachineThatHasJustArrivedIsNotAbsent(t *testing.T) {
-	later := start.Add(time.Second)
-	machines := []Machine{{Name: "answered"}, {Name: "gone"}, {Name: "new", Written: later}, {Name: "marked", Record: Record{AwayMS: 1}, Written: later}}
-	if got := Absent(machines, start, map[string]bool{"answered": true}); len(got) != 2 || got[0].Name != "gone" || got[1].Name != "marked" {
+	r, log := newRoster()
+	for name, written := range map[string]time.Duration{"answered": 0, "gone": 0, "new": 2 * time.Second, "marked": 2 * time.Second} {
+		var record Record
+		if name == "marked" {
+			record.AwayMS = 1
+		}
+		log.ValueTable().Offer(written, &values.Arrival{Head: &wire.Head{Topic: Topic(name), Version: 1}, Text: record.Text(), Seq: 1, Published: written})
+	}
+	if got := r.Missing(start.Add(time.Minute), start.Add(time.Second), Runs{"a": "answered"}); len(got) != 2 || got[0].Name != "gone" || got[1].Name != "marked" {
 		t.Errorf("absent are %+v", got)
 	}
 }
@@ -57,9 +65,9 @@ func TestACallDatesAnAbsenceFromTheFirstDoubt(t *testing.T) {
 	c.Doubt(start.Add(time.Second), rng)
 	due := c.Deadline()
 	c.Advance(due.Add(-1), send)
-	c.Answered("too early")
+	c.Answered("1", "too early")
 	c.Advance(due, send)
-	c.Answered("a")
+	c.Answered("2", "a")
 	c.Doubt(due, rng)
 	result := c.Advance(c.Deadline(), send)
 	if calls != 1 || result == nil || !result.DoubtedAt.Equal(start) || len(result.Answered) != 1 {

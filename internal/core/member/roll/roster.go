@@ -1,11 +1,11 @@
 package roll
 
 import (
-	"errors"
+	"bytes"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"time"
 
 	"hearsay/internal/core/kv/values"
@@ -14,12 +14,9 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-const (
-	// enlistEvery is the minimum interval at which a peer writes its own record. enlistAgainAfter is the retry delay when the
-	// roster is full.
-	enlistEvery      = time.Second
-	enlistAgainAfter = time.Minute
-)
+// ageError is how much newer than it is a message may seem, because its time in transit is unknown. It is a guess. It must be
+// less than the time after which another peer's call replaces the one that a starting peer has planned (Call.Called).
+const ageError = callAfter / 4
 
 // Config is what a Roster needs from the code that runs its peer.
 type Config struct {
@@ -47,32 +44,36 @@ type Peer struct {
 	Log     *journal.Log
 	// KnowsValues reports whether the peer has loaded the mesh's kept values. It may write records only after that.
 	KnowsValues func() bool
+	// HasJoined reports whether the peer has a link, and has loaded all values that its neighbors have.
+	HasJoined func() bool
 }
 
 // Roster is one peer's state for maintaining the list of machines. The caller must call Tend in each turn of the event loop,
 // and at the time that Deadline returns.
 type Roster struct {
-	cfg     Config
-	peer    Peer
-	started time.Time
-	topic   string // the topic of this peer's record
-	own     Record
+	cfg      Config
+	peer     Peer
+	started  time.Time
+	topic    string // the topic of this peer's record
+	own      Record
+	identity identity
 
 	begun    bool      // the peer may write records
 	left     bool      // the peer is stopping
 	enlisted bool      // the table of values has contained this run's record at some time
 	enlistAt time.Time // when to write this peer's record; zero if no write is planned
-	revision uint64    // the revision of this peer's record at the last check
+	revision uint64    // the table's RosterRevision at the last check of this peer's record
 
 	reader    *journal.Reader // reads roll calls and answers; nil until the log of transient messages exists
 	call      Call
 	neighbors neighbors
 	check     check
 	survey    survey
+	decoded   directory
 
-	// seen holds the machines that this peer has had contact with since it last started or woke from suspension. Only for these
+	// seen holds the peers that this peer has had contact with since it last started or woke from suspension. Only for their
 	// machines can it tell when an absence started.
-	seen     map[string]bool
+	seen     Runs
 	tendedAt time.Time
 	wokeAt   time.Time // when the last suspension ended
 
@@ -80,23 +81,22 @@ type Roster struct {
 	limits    map[string]uint64    // how often each limit was reached
 }
 
-// New returns the roster of a peer that has just started.
+// New returns the roster of a peer that has just started. The log must have been restored.
 func New(cfg Config, peer Peer, now time.Time) *Roster {
-	return &Roster{
+	r := &Roster{
 		cfg: cfg, peer: peer, started: now, topic: Topic(peer.Name), tendedAt: now,
 		own:       Record{Release: cfg.Release, RetainMS: peer.Retain.Milliseconds(), Bundles: true},
-		neighbors: neighbors{linked: map[wire.Conn]string{}, unlinkedAt: now},
+		neighbors: neighbors{linked: map[wire.Conn]neighbor{}, unlinkedAt: now},
 		check:     check{answers: map[string]*answered{}},
-		seen:      map[string]bool{},
+		seen:      Runs{},
 		lockedOut: map[string]LockedOut{},
 		limits:    map[string]uint64{},
 	}
-}
-
-// RecordPost returns the message that sets a machine's record, or deletes the record if text is empty. The message is
-// transient, so no saved log contains it. Its header makes each peer save the value to disk soon.
-func RecordPost(name string, text []byte) outbox.Post {
-	return outbox.Post{Topic: Topic(name), Text: text, Keep: true, Transient: true, Headers: []wire.Header{{Key: values.UrgentHeader, Value: "1"}}}
+	if cfg.Listed && peer.Log.Saves() {
+		r.own.Folder = true
+		r.identify(now)
+	}
+	return r
 }
 
 // Tend processes the roll calls and answers that have arrived, and publishes the messages that are due.
@@ -115,7 +115,7 @@ func (r *Roster) Tend(now time.Time) {
 		return
 	}
 	r.repairOwnRecord(now)
-	send := func() bool { return len(r.unmarked(now, nil)) > 0 && r.post(CallTopic, nil) }
+	send := func() bool { return len(r.unmarked(now, now, nil)) > 0 && r.post(CallTopic, nil) }
 	result := r.call.Advance(now, send)
 	if result != nil {
 		r.mark(now, result)
@@ -135,24 +135,6 @@ func (r *Roster) Deadline() (due time.Time) {
 	return due
 }
 
-// Leave deletes this peer's record. It is called when the peer shuts down.
-func (r *Roster) Leave() {
-	wasListed := r.begun
-	r.begun = false
-	r.left = true
-	if !wasListed {
-		return
-	}
-	post := RecordPost(r.peer.Name, nil)
-	post.Headers = append(post.Headers, wire.Header{Key: bundlesHeader, Value: "1"})
-	if r.own.Folder {
-		post.Headers = append(post.Headers, wire.Header{Key: folderHeader, Value: "1"})
-	}
-	if err := r.cfg.Set(post, nil); err != nil {
-		r.cfg.Warn("this peer cannot take itself off the roster, so `hearsay members` will list it as missing", err)
-	}
-}
-
 // Suspect plans a roll call. It is called when a machine that is not marked as missing has failed to answer a request.
 func (r *Roster) Suspect(now time.Time) {
 	if r.begun {
@@ -163,19 +145,11 @@ func (r *Roster) Suspect(now time.Time) {
 // Limits is how often each limit was reached, by its name in the status. The caller must not change the map.
 func (r *Roster) Limits() map[string]uint64 { return r.limits }
 
-// Machines returns the machines that have a record, sorted by name.
-func (r *Roster) Machines() []Machine {
-	list := Machines(r.peer.Log.Values(Filters()))
-	slices.SortFunc(list, func(a, b Machine) int { return strings.Compare(a.Name, b.Name) })
-	return list
-}
-
 // begin is called once the peer has loaded the mesh's values. It plans a roll call, because machines may have disappeared while
 // this peer was off.
 func (r *Roster) begin(now time.Time) {
 	r.begun = true
 	r.own.Addr = r.cfg.Addr()
-	r.own.Folder = r.peer.Log.Saves()
 	r.enlistAt = now
 	r.doubt(now)
 }
@@ -190,21 +164,14 @@ func (r *Roster) noteRunning(now time.Time) {
 	r.tendedAt = now
 }
 
-func (r *Roster) noteSeen(name string) {
+// noteSeen records a contact with a peer. At the limit it forgets the runs that no record names.
+func (r *Roster) noteSeen(now time.Time, id wire.ID, name string) {
+	if len(r.seen) >= values.MaxRoster && r.seen[id] == "" {
+		d := r.directory(now)
+		maps.DeleteFunc(r.seen, func(id wire.ID, _ string) bool { return d.byRun[id] == nil })
+	}
 	if len(r.seen) < values.MaxRoster {
-		r.seen[name] = true
-	}
-}
-
-// repairOwnRecord writes this peer's record again after another peer has changed it.
-func (r *Roster) repairOwnRecord(now time.Time) {
-	revision := r.revisionOf(r.topic)
-	if revision != r.revision && r.enlistAt.IsZero() && !r.isEnlisted() {
-		r.enlistAt = now.Add(enlistEvery)
-	}
-	r.revision = revision
-	if !r.enlistAt.IsZero() && !now.Before(r.enlistAt) {
-		r.enlist(now)
+		r.seen[id] = name
 	}
 }
 
@@ -214,39 +181,6 @@ func (r *Roster) revisionOf(topic string) uint64 {
 		return v.Revision
 	}
 	return 0
-}
-
-func (r *Roster) recordOf(topic string) (record Record, ok bool) {
-	v := r.peer.Log.ValueTable().Get(topic)
-	if v == nil {
-		return Record{}, false
-	}
-	return Parse(v.Text)
-}
-
-// isEnlisted reports whether the table has a correct record of this peer. Once the table has had this run's record, a record
-// from another peer with the same name is accepted too. Otherwise the two peers would overwrite each other forever.
-func (r *Roster) isEnlisted() bool {
-	record, ok := r.recordOf(r.topic)
-	return ok && !record.Marked() && (r.enlisted || record == r.own)
-}
-
-func (r *Roster) enlist(now time.Time) {
-	var err error
-	if !r.isEnlisted() {
-		err = r.cfg.Set(RecordPost(r.peer.Name, r.own.Text()), nil)
-	}
-	switch {
-	case err == nil:
-		r.enlisted = true
-		r.enlistAt = time.Time{}
-	case errors.Is(err, values.ErrFull):
-		r.limits["roster"]++
-		r.cfg.Warn("this peer is not on the roster, so no peer will miss it", err)
-		r.enlistAt = now.Add(enlistAgainAfter)
-	default:
-		r.enlistAt = now.Add(enlistEvery)
-	}
 }
 
 func (r *Roster) doubt(now time.Time) {
@@ -278,10 +212,13 @@ func (r *Roster) readLane(now time.Time) {
 
 // receive processes another peer's roll call or answer.
 func (r *Roster) receive(now time.Time, m *journal.Message) {
-	r.noteSeen(m.Name)
+	// A message from around our start may be from a run that had ended by then, unless it answers our own call.
+	if m.Published.Sub(r.started) >= ageError || bytes.Contains(m.Text, []byte(r.peer.ID)) {
+		r.noteSeen(now, m.Origin.ID(), m.Name)
+	}
 	switch {
 	case m.Topic == AnswerTopic:
-		r.call.Answered(m.Name)
+		r.call.Answered(m.Origin.ID(), m.Name)
 		r.takeAnswer(now, m)
 	case m.Topic != CallTopic || r.peer.Visitor:
 	case len(m.Text) > 0: // A call for a read marks no records, so it does not replace this peer's planned call.
@@ -294,27 +231,35 @@ func (r *Roster) receive(now time.Time, m *journal.Message) {
 
 // unmarked returns the machines that have not answered a call, except neighbors and machines that are already marked as
 // missing.
-func (r *Roster) unmarked(called time.Time, answered map[string]bool) []Machine {
-	absent := Absent(r.Machines(), called, answered)
-	return slices.DeleteFunc(absent, func(m Machine) bool { return m.Marked() || r.isNear(m.Name) })
+func (r *Roster) unmarked(now, called time.Time, answered Runs) []Machine {
+	near := r.near(now)
+	return slices.DeleteFunc(r.Missing(now, called, answered), func(m Machine) bool { return m.Marked() || near[m.Topic] })
 }
 
 func (r *Roster) mark(now time.Time, result *Result) {
 	table := r.peer.Log.ValueTable()
-	for _, m := range r.unmarked(result.CalledAt, result.Answered) {
+	seen := r.directory(now).findAll(r.seen)
+	for _, m := range r.unmarked(now, result.CalledAt, result.Answered) {
 		marked, ttl := m.Mark(now.Sub(result.DoubtedAt), r.peer.Retain)
-		marked.Dated = result.Prompt && r.seen[m.Name]
-		post := RecordPost(m.Name, marked.Text())
+		marked.Dated = result.Prompt && seen[m.Topic]
+		if m.FolderID == "" {
+			marked.Run = ""
+		}
+		post := recordPost(m.Topic, marked.Text())
 		post.TTL = ttl
 		old := table.Get(post.Topic)
-		if old == nil { // the record's topic is not the one that its name implies, so no peer wrote it
+		if old == nil {
 			continue
 		}
-		version := result.MarkVersion(old.Version)
-		table.Backdate(version)
-		if r.cfg.Set(post, func(time.Time, *wire.Head) (uint64, error) { return version, nil }) != nil {
+		if r.cfg.Set(post, backdate(table, result.MarkVersion(old.Version))) != nil {
 			r.Suspect(now)
 			return
 		}
 	}
+}
+
+// backdate gives the next value a version that is meant to lose to other writes.
+func backdate(table *values.Table, version uint64) outbox.Dater {
+	table.Backdate(version)
+	return func(time.Time, *wire.Head) (uint64, error) { return version, nil }
 }

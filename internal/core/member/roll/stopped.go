@@ -1,9 +1,9 @@
 package roll
 
 import (
-	"cmp"
 	"net/netip"
 	"slices"
+	"sort"
 	"strings"
 	"time"
 
@@ -24,46 +24,40 @@ const (
 	lockedOutFor = 5 * time.Minute
 )
 
-// StoppedMachine is a machine that was stopped cleanly, and has not returned.
-type StoppedMachine struct {
-	Name string
-	Away time.Duration
-}
-
-// Stopped returns the machines that were stopped within this peer's retention time, sorted by name.
-func (r *Roster) Stopped(now time.Time) (list []StoppedMachine) {
-	for _, v := range r.peer.Log.ValueTable().Since(0) {
-		if away, stopped := r.stoppedFor(now, v); stopped {
-			list = append(list, StoppedMachine{Name: v.Name, Away: away})
+// Stopped returns the machines that were stopped within this peer's retention time, except this machine and the
+// given peers.
+func (r *Roster) Stopped(now time.Time, except Runs) (list []Machine) {
+	d := r.directory(now)
+	skipped := d.findAll(except)
+	for _, m := range d.machines {
+		if m.state == stopped && !skipped[m.Topic] && !r.isOwn(m) {
+			list = append(list, *m)
 		}
 	}
 	if len(list) > maxStopped {
 		r.limits["roster-stopped"]++
-		slices.SortFunc(list, func(a, b StoppedMachine) int { return cmp.Compare(a.Away, b.Away) })
+		sort.SliceStable(list, func(i, j int) bool { return list[i].Written.After(list[j].Written) })
 		list = list[:maxStopped]
 	}
-	slices.SortFunc(list, func(a, b StoppedMachine) int { return strings.Compare(a.Name, b.Name) })
-	return list
-}
-
-// stoppedFor reports whether v is a machine's deletion of its own record within the retention, and returns its age.
-func (r *Roster) stoppedFor(now time.Time, v *values.Value) (away time.Duration, stopped bool) {
-	if !v.Deleted() || !strings.HasPrefix(v.Topic, values.RosterTopics) || v.Topic != Topic(v.Name) {
-		return 0, false
-	}
-	away = max(r.peer.Log.Instant(now)-v.Published, 0)
-	return away, away < r.peer.Retain
+	return sortByName(list)
 }
 
 // IsGone reports whether the roster in table shows that one run of a machine is out of reach: the
 // machine is stopped, removed or marked as missing, or its record is that of another run.
 func IsGone(table *values.Table, name string, run wire.ID) bool {
-	v := table.Get(Topic(name))
-	if v == nil {
-		return false
+	first := Topic(name)
+	namesakes := namesakeTopic(name, "")
+	isKnown := false
+	for _, v := range table.Roster() {
+		if v.Topic != first && !strings.HasPrefix(v.Topic, namesakes) {
+			continue
+		}
+		isKnown = true
+		if record, ok := Parse(v.Text); ok && !record.Marked() && v.Origin.ID() == run {
+			return false
+		}
 	}
-	record, ok := Parse(v.Text)
-	return !ok || record.Marked() || v.Origin.ID() != run
+	return isKnown
 }
 
 // LockedOut is a machine that is missing or stopped, and that seems to run with another key.
@@ -72,23 +66,26 @@ type LockedOut struct {
 	Addr netip.Addr
 
 	seenAt   time.Time
-	revision uint64 // the revision of the machine's record at seenAt; it changes when the machine returns or is forgotten
+	topic    string // the topic of the machine's record
+	revision uint64 // the revision of that record at seenAt; it changes when the machine returns or is forgotten
 }
 
 // NoteStranger is called for a peer that shares no key with this peer. If the peer has the name of a missing or stopped
 // machine, NoteStranger records it as locked out and returns true. Any other such peer belongs to another mesh.
 func (r *Roster) NoteStranger(now time.Time, name string, addr netip.Addr) bool {
-	if !r.isAbsent(now, name) {
-		return false
+	for _, m := range r.directory(now).byName[name] {
+		if m.isAbsent() && !r.near(now)[m.Topic] {
+			r.lockedOut[name] = LockedOut{Name: name, Addr: addr, seenAt: now, topic: m.Topic, revision: m.revision}
+			return true
+		}
 	}
-	r.lockedOut[name] = LockedOut{Name: name, Addr: addr, seenAt: now, revision: r.revisionOf(Topic(name))}
-	return true
+	return false
 }
 
 // LockedOut returns the machines that are locked out, sorted by name.
 func (r *Roster) LockedOut(now time.Time) (list []LockedOut) {
 	for name, m := range r.lockedOut {
-		if now.Sub(m.seenAt) < lockedOutFor && m.revision == r.revisionOf(Topic(name)) && r.isAbsent(now, name) {
+		if now.Sub(m.seenAt) < lockedOutFor && m.revision == r.revisionOf(m.topic) && !r.near(now)[m.topic] {
 			list = append(list, m)
 		} else {
 			delete(r.lockedOut, name)
@@ -96,15 +93,4 @@ func (r *Roster) LockedOut(now time.Time) (list []LockedOut) {
 	}
 	slices.SortFunc(list, func(a, b LockedOut) int { return strings.Compare(a.Name, b.Name) })
 	return list
-}
-
-// isAbsent reports whether a machine is marked as missing, or listed as stopped.
-func (r *Roster) isAbsent(now time.Time, name string) bool {
-	v := r.peer.Log.ValueTable().Get(Topic(name))
-	if v == nil || r.isNear(name) {
-		return false
-	}
-	_, stopped := r.stoppedFor(now, v)
-	record, ok := Parse(v.Text)
-	return stopped || ok && record.Marked()
 }

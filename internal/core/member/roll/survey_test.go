@@ -23,14 +23,14 @@ func TestASurveyKnowsOfMachinesAlsoWhileTheyAreOff(t *testing.T) {
 			t.Errorf("%s: got %+v, want %+v", why, got, survey)
 		}
 	}
-	set("self", RecordPost("self", r.own.Text()))
+	set("self", recordPost(Topic("self"), r.own.Text()))
 	want("a peer's own record does not count", 0, Survey{})
 
-	till := New(Config{Set: func(post outbox.Post, _ outbox.Dater) error { set("till", post); return nil }}, Peer{Name: "till", Retain: 9 * time.Hour}, start)
-	set("till", RecordPost("till", till.own.Text()))
+	till := New(Config{Set: func(post outbox.Post, _ outbox.Dater) error { set("till", post); return nil }}, Peer{Name: "till", Retain: 9 * time.Hour, Log: log.Log}, start)
+	set("till", recordPost(Topic("till"), till.own.Text()))
 	want("another machine runs", 0, Survey{Others: true, Retain: 9 * time.Hour})
 	till.begun = true
-	till.Leave()
+	till.Leave(start)
 	want("it is stopped", time.Hour-1, Survey{Others: true})
 	want("it has been off for the retention time", time.Hour, Survey{})
 }

@@ -64,7 +64,7 @@ func (c *valueContent) offer(_ string, r *segment.Record) {
 	// Skip records that are not values. Also skip the mesh's internal list of machines
 	// (RosterTopics): if a dump with that list were imported, removed machines would reappear. Bundles
 	// are of no use in a dump either, because imported messages get new publishers.
-	internal := strings.HasPrefix(head.Topic, values.RosterTopics) || strings.HasPrefix(head.Topic, values.BundleTopics)
+	internal := values.IsRosterTopic(head.Topic) || strings.HasPrefix(head.Topic, values.BundleTopics)
 	if !ok || head.Version == 0 || internal {
 		return
 	}

@@ -265,7 +265,8 @@ func (c *Cmd) Config(ctx context.Context, version string) (node.Config, error) {
 		ValueBytes:      int(min(cmdflag.OrZero(c.ValueBytes), math.MaxInt/4)),
 		TransientTopics: c.TransientTopics, Release: version, HugePages: true, Copies: int(c.Copies), SyncEvery: c.SyncEvery,
 		ExpectOpen: c.ExpectOpen,
-		Roster:     !c.Lab, // a lab knows its peers
+		Roster:     !c.Lab,
+		Unlisted:   c.Lab, // a lab knows its peers
 	}
 	// The library takes zero for the default; here every value was meant.
 	for flag, bad := range map[string]bool{"links": c.Links == 0, "serve": c.Serve == 0, "retain": c.Retain == 0, "retain-bytes": cmdflag.IsBelowOne(c.RetainBytes), "value-bytes": cmdflag.IsBelowOne(c.ValueBytes), "sync-every": c.SyncEvery == 0} {

@@ -29,7 +29,7 @@ type MembersCmd struct {
 	target.Peer
 	Timeout time.Duration `env:"-" default:"1s" help:"How long to wait for answers, at most 30s. Default: ${default}." placeholder:"DURATION"`
 	JSON    bool          `name:"json" help:"Print the list as JSON."`
-	Forget  *string       `name:"remove" aliases:"forget" env:"-" help:"Remove this missing or stopped machine from the list. Use it for a machine that will not return." placeholder:"NAME"`
+	Forget  *string       `name:"remove" aliases:"forget" env:"-" help:"Remove this missing or stopped machine from the list. Use it for a machine that will not return. If several machines have the name, all absent ones are removed." placeholder:"NAME"`
 }
 
 func (c *MembersCmd) Run(s *iostreams.Streams) error {
