@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"hearsay/internal/core/wire"
@@ -27,6 +28,8 @@ type Onlooker struct {
 	hush   context.CancelCauseFunc
 	id     string
 
+	inMemory atomic.Bool // the peer's last status showed no data folder
+
 	mu     sync.Mutex // of looker
 	looker looker
 }
@@ -44,7 +47,9 @@ func (o *Onlooker) Status(ctx context.Context) (*node.Status, error) {
 		return nil, err
 	}
 	var s node.Status
-	return &s, json.Unmarshal(data, &s)
+	err = json.Unmarshal(data, &s)
+	o.inMemory.Store(err == nil && s.Disk == nil)
+	return &s, err
 }
 
 // RawStatus is Status as the peer sent it.
@@ -60,6 +65,9 @@ func (o *Onlooker) Publish(ctx context.Context, text []byte, traceparent string)
 
 // Post is Publish for a message that may have a topic.
 func (o *Onlooker) Post(ctx context.Context, post node.Post, traceparent string) (*Published, error) {
+	if post.Copies == 0 && o.inMemory.Load() {
+		post.Copies = node.Unsynced // The lab sends into its own faults, so it does not wait for a neighbor.
+	}
 	p, err := o.api.Post(ctx, post, traceparent)
 	if err != nil {
 		return nil, err

@@ -43,7 +43,9 @@ func publish(n *node.Node, r *Request, reply *Reply) error {
 	ctx, cancel := context.WithTimeout(context.Background(), publishFor)
 	defer cancel()
 	parent, _ := wire.ParseContext(r.Traceparent)
-	receipt, err := n.Send(node.InTrace(r.labelled(ctx), parent), r.post())
+	post := r.post()
+	post.Async = n.Copies() == 1 // The lab sends into its own faults, so it does not wait for a neighbor.
+	receipt, err := n.Send(node.InTrace(r.labelled(ctx), parent), post)
 	if err != nil {
 		return err
 	}

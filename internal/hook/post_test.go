@@ -3,9 +3,12 @@
 package hook
 
 import (
+	"bytes"
 	"errors"
+	"log/slog"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -41,5 +44,18 @@ func TestAMessageIsSavedAlthoughEarlierOnesAreLost(t *testing.T) {
 	}
 	if err := n.Sync(t.Context()); !errors.Is(err, node.ErrNotSaved) {
 		t.Errorf("no message was lost: %v", err)
+	}
+}
+
+func TestTheLabsSendDoesNotWaitForANeighbor(t *testing.T) {
+	var log bytes.Buffer
+	n, err := node.Start(node.Config{Copies: 1, Listen: nodetest.Addr(t), NoMulticast: true, Log: slog.New(slog.NewTextHandler(&log, nil))})
+	if err != nil {
+		t.Fatal(err)
+	}
+	err = publish(n, &Request{}, &Reply{})
+	_ = n.Close() // It is alone, so the message is unsent.
+	if err != nil || strings.Contains(log.String(), "no neighbor has confirmed") {
+		t.Errorf("the send returns %v, and the node logs:\n%s", err, &log)
 	}
 }

@@ -89,11 +89,12 @@ func (s *Server) publishLines(w http.ResponseWriter, r *http.Request) {
 	if err == nil {
 		batch.Warning = joinWarnings(postWarning(&post, "last line"), batch.Warning)
 	}
-	if waits := s.node.Saves() || cmp.Or(post.Copies, s.node.Copies()) > 1; waits && !batch.Transient {
-		if err := s.sync(ctx, r, post.Copies, accepted.awaitAt(s.node)); err != nil {
+	if !batch.Transient {
+		if batch.Unconfirmed, err = s.sync(ctx, r, post.Copies, accepted.awaited); err != nil {
 			unacknowledged{Messages: batch.Count}.fail(w, err, someLines(batch.Count)+"; a retry may repeat them, so use an import with keys if that matters")
 			return
 		}
+		batch.Warning = joinWarnings(batch.Warning, unconfirmedWarning(batch.Unconfirmed))
 	}
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeFor)) // A stalled client must not keep its connection.
 	if wantsIDs {

@@ -146,7 +146,7 @@ func TestAMissingRouteOrMethodIsAnErrorInJSON(t *testing.T) {
 
 func TestDoubtfulQueriesGetAWarning(t *testing.T) {
 	t.Parallel()
-	_, s := serve(t)
+	_, s := serveNode(t, node.Config{Name: "ann", Copies: node.Unsynced}) // A lone peer would warn of each message.
 	for target, want := range map[string]string{
 		"/publish?topic=c++":               `the topic is "c  "`,
 		"/publish/lines?topic=a+b":         `the topic is "a b"`,

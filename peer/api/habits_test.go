@@ -30,7 +30,7 @@ func gzipped(text string) string {
 
 func TestABodyIsUnderstoodOrGetsAWarning(t *testing.T) {
 	t.Parallel()
-	_, s := serve(t)
+	_, s := serveNode(t, node.Config{Name: "ann", Copies: node.Unsynced}) // A lone peer would warn of each message.
 	const zipped, form = "Content-Encoding: gzip", "Content-Type: application/x-www-form-urlencoded"
 	const latin, noWarning = "Content-Type: text/plain; charset=ISO-8859-1", `"trace_id":"\w+"}`
 	rows := gzipped(strings.Repeat(importRow, 2000))

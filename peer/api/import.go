@@ -33,6 +33,8 @@ type Imported struct {
 	// Expired counts the lines that were skipped, because their time to live has ended since the export.
 	// Such a line with a kept value deletes its topic's value, as its expiry did.
 	Expired int `json:"expired,omitempty"`
+	// Unconfirmed is as in [Published], for any of the messages.
+	Unconfirmed bool `json:"unconfirmed,omitempty"`
 	// IgnoredIDs counts the lines that have an "id" field but no "idempotency_key". The import does
 	// not deduplicate by "id".
 	IgnoredIDs int    `json:"ignored_ids,omitempty"`
@@ -79,6 +81,7 @@ func (s *Server) importLines(w http.ResponseWriter, r *http.Request) {
 	var accepted receipts
 	unsavedCount := 0
 	onlyValues := true
+	unconfirmed := false
 	send := func(ctx context.Context, posts []node.Post) ([]node.Receipt, error) {
 		list, err := s.node.SendAll(ctx, posts)
 		for _, receipt := range list {
@@ -104,10 +107,12 @@ func (s *Server) importLines(w http.ResponseWriter, r *http.Request) {
 		if err != nil {
 			body.close()
 		}
-		if unsaved = s.sync(ctx, r, kind.Copies, accepted.awaitAt(s.node)); unsaved != nil {
+		var partUnconfirmed bool
+		if partUnconfirmed, unsaved = s.sync(ctx, r, kind.Copies, accepted.awaited); unsaved != nil {
 			done = before
 			unsavedCount = accepted.count
 		}
+		unconfirmed = unconfirmed || partUnconfirmed
 		accepted = receipts{}
 	}
 	body.close()
@@ -115,7 +120,7 @@ func (s *Server) importLines(w http.ResponseWriter, r *http.Request) {
 	result := Imported{
 		Count: done.Count, Set: done.Set, Deleted: done.Deleted, Transient: done.Transient,
 		Keyed: done.Keyed - int(keyed), Repeated: done.Repeated, IgnoredIDs: done.IgnoredIDs, Expired: done.Expired,
-		Warning: joinWarnings(undecoded, charsetWarning(r)),
+		Unconfirmed: unconfirmed, Warning: joinWarnings(undecoded, charsetWarning(r), unconfirmedWarning(unconfirmed)),
 	}
 	switch {
 	case unsaved != nil:

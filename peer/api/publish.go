@@ -7,12 +7,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"net/http"
 	"strconv"
 	"time"
 
 	"hearsay/internal/core/wire"
 	"hearsay/internal/tracelabel"
+	"hearsay/peer/internal/shell/gateway"
 	"hearsay/peer/node"
 )
 
@@ -38,6 +40,8 @@ type Batch struct {
 	Transient bool        `json:"transient,omitempty"` // Transient says that the messages are transient.
 	Error     string      `json:"error,omitempty"`     // Error says why the next line was not published.
 	Warning   string      `json:"warning,omitempty"`   // Warning says how the messages may differ from what was intended.
+	// Unconfirmed is as in [Published].
+	Unconfirmed bool `json:"unconfirmed,omitempty"`
 }
 
 // publishPlain serves POST /messages.
@@ -86,8 +90,8 @@ func (s *Server) publishBody(w http.ResponseWriter, r *http.Request, post node.P
 		fail(w, statusOf(err), "not published: "+err.Error())
 		return
 	}
-	await := func(ctx context.Context) error { return s.node.Await(ctx, receipt) }
-	if err := s.sync(ctx, r, post.Copies, await); err != nil {
+	unconfirmed, err := s.sync(ctx, r, post.Copies, func(yield func(gateway.Receipt) bool) { yield(&receipt) })
+	if err != nil {
 		unacknowledged{Messages: 1}.fail(w, err, retryAdvice(&post))
 		return
 	}
@@ -96,24 +100,25 @@ func (s *Server) publishBody(w http.ResponseWriter, r *http.Request, post node.P
 	}
 	w.Header().Set(batchHeader, strconv.Itoa(MaxBatchLines))
 	warning := joinWarnings(postWarning(&post, "body"), plusWarning(r), encodingWarning(r), charsetWarning(r), topicWarning(r, post.Topic, post.Text))
-	answer(w, http.StatusOK, Published{ID: receipt.ID(), TraceID: receipt.TraceID(), Transient: receipt.Transient, Warning: warning})
+	warning = joinWarnings(warning, unconfirmedWarning(unconfirmed))
+	answer(w, http.StatusOK, Published{ID: receipt.ID(), TraceID: receipt.TraceID(), Transient: receipt.Transient, Unconfirmed: unconfirmed, Warning: warning})
 }
 
-// sync calls await, which waits until the published messages are on disk, or have the requested
-// number of copies.
+// sync waits until the published messages are on disk, or have the requested number of copies.
+// For unconfirmed, see [Published].
 //
 // The wait for the disk ends syncFor after the deadline of the context publishing, because
 // publishing may have used up all of its time. A wait for copies on other peers has no deadline
 // here, because the node applies its own timeouts. The wait for the disk is short, so it continues
 // even if the client seems to have left.
-func (s *Server) sync(publishing context.Context, r *http.Request, copies int, await func(context.Context) error) error {
+func (s *Server) sync(publishing context.Context, r *http.Request, copies int, published iter.Seq[gateway.Receipt]) (unconfirmed bool, err error) {
 	if cmp.Or(copies, s.node.Copies()) > 1 {
-		return await(r.Context())
+		return s.await(r.Context(), published)
 	}
 	deadline, _ := publishing.Deadline()
 	ctx, cancel := context.WithDeadlineCause(context.WithoutCancel(r.Context()), deadline.Add(syncFor), errSlowDisk)
 	defer cancel()
-	return await(ctx)
+	return s.await(ctx, published)
 }
 
 // LineText returns the message that a line of a batch stands for: the line without its LF or CRLF.

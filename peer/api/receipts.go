@@ -1,8 +1,6 @@
 package api
 
 import (
-	"context"
-
 	"hearsay/peer/internal/shell/gateway"
 	"hearsay/peer/node"
 )
@@ -58,10 +56,7 @@ func (l *receipts) all(yield func(*node.Receipt) bool) {
 	}
 }
 
-// awaitAt returns a function that is like [node.Node.Await] for all of the receipts.
-func (l *receipts) awaitAt(n *node.Node) func(context.Context) error {
-	all := func(yield func(gateway.Receipt) bool) {
-		l.all(func(r *node.Receipt) bool { return yield(r) })
-	}
-	return func(ctx context.Context) error { return gateway.Open(n).Await(ctx, all) }
+// awaited is like all, in the form that [Server.sync] takes.
+func (l *receipts) awaited(yield func(gateway.Receipt) bool) {
+	l.all(func(r *node.Receipt) bool { return yield(r) })
 }

@@ -8,6 +8,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"iter"
 	"log/slog"
 	"net"
 	"net/http"
@@ -58,6 +59,7 @@ type Server struct {
 	warned  atomic.Pointer[time.Time] // when a client's doubtful filter was last logged
 
 	sender     *sending.Sender
+	await      func(context.Context, iter.Seq[gateway.Receipt]) (unconfirmed bool, err error)
 	uploads    *memory // the memory for batches and imports
 	confirming *confirming
 	workers    *memberStreams
@@ -77,6 +79,9 @@ type Published struct {
 	TraceID string `json:"trace_id"`
 	// Transient says that it is a transient message, also if the peer's --transient-topics has decided that. Otherwise it is an event.
 	Transient bool `json:"transient,omitempty"`
+	// Unconfirmed says that the peer has no data folder, and that no neighbor has confirmed the message. It is lost if the peer
+	// stops before a neighbor gets it.
+	Unconfirmed bool `json:"unconfirmed,omitempty"`
 	// Warning says that the message may not be what the request meant.
 	Warning string `json:"warning,omitempty"`
 	// NotSampled is node.Receipt.NotSampled. It comes in the header Not-Sampled.
@@ -178,7 +183,9 @@ func ServeWith(n *node.Node, l net.Listener, log *slog.Logger, options Options) 
 	s.mux.HandleFunc("POST /publish/lines", s.publishLines)
 	s.mux.HandleFunc("POST /import", s.importLines)
 	s.mux.HandleFunc("GET /subscribe", s.subscribe)
-	s.sender = gateway.Open(n).Sender
+	core := gateway.Open(n)
+	s.sender = core.Sender
+	s.await = core.Await
 	s.uploads = newUploadMemory(log)
 	s.confirming = new(confirming)
 	s.workers = new(memberStreams)

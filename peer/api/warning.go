@@ -64,6 +64,14 @@ func postWarning(post *node.Post, source string) string {
 	return joinWarnings(warnings...)
 }
 
+// unconfirmedWarning returns the warning that goes with Published.Unconfirmed.
+func unconfirmedWarning(unconfirmed bool) string {
+	if !unconfirmed {
+		return ""
+	}
+	return "no neighbor has confirmed this, so it is lost if the peer stops before one gets it"
+}
+
 // encodingWarning returns a warning if a body that is published as it came has a Content-Encoding.
 func encodingWarning(r *http.Request) string {
 	coding := contentCoding(r)

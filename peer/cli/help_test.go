@@ -91,8 +91,8 @@ func TestTheHelpExplainsItsTerms(t *testing.T) {
 	for command, texts := range map[string][]string{
 		"members": {"BEHIND is", "STATE is"},
 		"health":  {"healthy, which means"},
-		"run":     {"without --data 1 acts like 0"},
-		"send":    {"without --data 1 acts like 0", "look for a peer on the network"},
+		"run":     {"without --data at a neighbor"},
+		"send":    {"without --data at a neighbor", "look for a peer on the network"},
 	} {
 		_, help := clitest.CallAs(progname.Installed, command, "--help")
 		for _, text := range texts {

@@ -43,7 +43,7 @@ func (k *acknowledger) init(c *client) {
 // Acknowledgements are sent in the order of their messages.
 func (k *acknowledger) acknowledge(a *gate.Acknowledgement) {
 	c := k.client
-	if n := c.server.gate.Node; n.Copies() == node.Unsynced || n.Copies() == 1 && !n.Saves() {
+	if k.mayAnswerNow(a) {
 		c.answer(&packet.Packet{Type: a.Kind, ID: a.Id}, a.Refusal)
 		return
 	}
@@ -61,6 +61,19 @@ func (k *acknowledger) acknowledge(a *gate.Acknowledgement) {
 		k.syncing = true
 		c.server.wg.Go(k.acknowledgeSynced)
 	}
+}
+
+// mayAnswerNow reports whether a waits neither for a copy of its message nor for an earlier acknowledgement.
+func (k *acknowledger) mayAnswerNow(a *gate.Acknowledgement) bool {
+	g := k.client.server.gate
+	if copies := g.Node.Copies(); copies != 1 || g.Node.Saves() {
+		return copies == node.Unsynced
+	}
+	k.mu.Lock()
+	syncing := k.syncing
+	k.mu.Unlock()
+	head := &a.Receipt.Head
+	return !syncing && (head.Seq == 0 || head.Transient || g.Core.SkipsNeighbor())
 }
 
 // acknowledgeSynced sends the queued acknowledgements until the queue is empty. It waits for the copies of a whole batch at a time.

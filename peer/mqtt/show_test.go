@@ -162,10 +162,12 @@ func TestAfterADayAnotherPeerPublishesAWillAndItsClientConnectsAgain(t *testing.
 
 func TestAWillFollowsItsClientsMessagesOfTheOtherLane(t *testing.T) {
 	for qos := range byte(2) {
-		withLAN(t, 2, func(l *lan) {
-			watcher := watch(l.peers[1])
-			l.cut(l.peers[0]) // so that both lanes come at once
-			d := l.peers[0].connect("edge", withWill("state/death"), unretained(qos))
+		withLAN(t, 1, func(l *lan) {
+			edge := l.add(node.Config{Copies: node.Unsynced}, Config{}) // A wait for the neighbor would outlast the link.
+			l.settle()
+			watcher := watch(l.peers[0])
+			l.cut(edge) // so that both lanes come at once
+			d := edge.connect("edge", withWill("state/death"), unretained(qos))
 			texts := numbered(1, 3000)
 			for _, text := range texts {
 				d.publish(packet.Packet{Topic: "state/data", QoS: 1 - qos, Payload: []byte(text)})

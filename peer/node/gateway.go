@@ -20,7 +20,7 @@ func init() {
 
 func (n *Node) core() *gateway.Core {
 	return &gateway.Core{
-		Loop: n.shell.Loop, Sender: n.sender, Await: n.awaitEach, SyncValues: n.folder.SyncValues,
+		Loop: n.shell.Loop, Sender: n.sender, Await: n.awaitEach, SkipsNeighbor: n.skipsNeighbor, SyncValues: n.folder.SyncValues,
 		Folder: n.cfg.Data, Interfaces: n.cfg.Interfaces, SetBytes: cmp.Or(n.cfg.RetainBytes64, DefaultRetainBytes),
 		Log: n.shell.Mesh.Log(), WithReader: n.reading.withReader, FillAll: n.reading.subscriptions.StopSparing, SetOverlay: n.reading.setOverlay,
 		ConfirmStride: confirmStride,
@@ -32,7 +32,7 @@ func (n *Node) core() *gateway.Core {
 	}
 }
 
-func (n *Node) awaitEach(ctx context.Context, receipts iter.Seq[gateway.Receipt]) error {
+func (n *Node) awaitEach(ctx context.Context, receipts iter.Seq[gateway.Receipt]) (unconfirmed bool, err error) {
 	return n.await(ctx, func(yield func(outbox.Receipt) bool) {
 		receipts(func(r gateway.Receipt) bool { return yield(r.(*Receipt).inOutbox()) })
 	})

@@ -58,7 +58,8 @@ type Node struct {
 
 	takeover takeover // whether senders may leave their messages here
 
-	unseenKeys atomic.Uint64 // messages that had no room for their key
+	unseenKeys  atomic.Uint64 // messages that had no room for their key
+	unconfirmed atomic.Bool   // no neighbor has confirmed the last message that waited for one
 
 	extensions []func(*Status) // the functions of ExtendStatus; the loop's
 	coreDue    time.Time       // the core's deadline after the last turn; the loop's

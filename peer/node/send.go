@@ -67,8 +67,9 @@ type Post struct {
 	Replaces string
 
 	// Copies is how durably the message must be stored before it counts as acknowledged.
-	// With [Unsynced], it is enough that this node has it in memory. With 1, it must be on this node's disk.
-	// With 2 or 3, that many peers must have it. Send waits for the acknowledgement by calling [Node.Await].
+	// With [Unsynced], it is enough that this node has it in memory. With 1, it must be on this node's disk, or without
+	// Config.Data at a neighbor. With 2 or 3, that many peers must have it.
+	// Send waits for the acknowledgement by calling [Node.Await].
 	//
 	// Zero selects Config.Copies, which is 1 by default with Config.Data. If that is also zero, Send does not wait, and
 	// Await waits for one copy.

@@ -24,7 +24,8 @@ import (
 //     messages count as sent only when a long-running neighbor has them. It waits until a younger
 //     neighbor has run long enough, and then pings that neighbor.
 //   - A neighbor may decline a short-lived peer's own messages. Its answers then confirm none.
-//   - Flush asks for the same confirmation without stopping.
+//   - Flush asks for the same confirmation without stopping. AskNeighbors asks for a weaker one
+//     (receipt.go).
 //   - A peer that waits for commits needs more than a PONG for its own messages (commit.go).
 type handoff struct {
 	*shared
@@ -37,6 +38,7 @@ type handoff struct {
 	heard     uint64 // heard counts our own messages that some neighbor has acknowledged.
 	confirmed uint64 // confirmed counts our own messages that a long-running neighbor has.
 	flushing  uint64 // flushing is the value of confirmed that a caller of Flush waits for.
+	asked     uint64 // asked is the argument of the last call of AskNeighbors.
 
 	awaitsCommits bool // A neighbor has offered commits, and this peer waits for them.
 }
@@ -45,6 +47,7 @@ type handoff struct {
 type handoffLink struct {
 	ping         ping          // ping describes the last ping that we sent.
 	answeredOwn  uint64        // answeredOwn counts our own messages that the neighbor has read.
+	ownAtLinkUp  uint64        // ownAtLinkUp counts our own messages from before the link came up.
 	safe         journal.Place // The neighbor has the log up to safe, and will hand it over if it stops.
 	lacksHistory bool          // The neighbor may lack history that we have.
 	stopping     bool          // The neighbor has announced that it is shutting down.
@@ -73,6 +76,7 @@ func (h *handoff) linkUp(l *link) {
 	newcomer := l.since() > 0 && !hasNothing
 	keepsOthers := h.log.Count() > h.stats.Published // A neighbor that started before us is pushed all our own messages.
 	l.handoff.lacksHistory = newcomer || keepsOthers
+	l.handoff.ownAtLinkUp = h.stats.Published
 }
 
 // takeResponsibility records that this peer must not stop before a neighbor has everything that is
@@ -94,8 +98,11 @@ func (h *handoff) sentOwn(l *link) uint64 {
 	return h.stats.Published - lacks
 }
 
-// pingAt returns when to ping l to get a confirmation that shutdown or Flush is waiting for.
+// pingAt returns when to ping l to get a confirmation that shutdown, Flush or a sender is waiting for.
 func (h *handoff) pingAt(l *link) instant {
+	if h.asks(l) {
+		return h.now
+	}
 	flushing := h.confirmed < h.flushing
 	if !h.leaving && !flushing || l.sender {
 		return never

@@ -224,10 +224,15 @@ func (pub *hostPublisher) await(r outbox.Receipt, done func(error)) {
 func (pub *hostPublisher) awaitAll(receipts []outbox.Receipt, judge func(error)) {
 	h := pub.host
 	done := func(err error) {
-		if err == nil {
-			h.tell("acknowledges %s", quantity.Count(len(receipts), "message"))
-		} else {
-			h.tell("does not acknowledge %s: %v", quantity.Count(len(receipts), "message"), err)
+		messages := quantity.Count(len(receipts), "message")
+		switch {
+		case err == nil:
+			h.tell("acknowledges %s", messages)
+		case errors.Is(err, outbox.ErrUnconfirmed):
+			h.tell("acknowledges %s, which no neighbor has confirmed", messages)
+			err = nil
+		default:
+			h.tell("does not acknowledge %s: %v", messages, err)
 		}
 		judge(err)
 	}

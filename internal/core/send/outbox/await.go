@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/core/deadline"
 	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/planted"
 	"hearsay/internal/core/send/replica"
@@ -52,10 +53,13 @@ type Request struct {
 	Spans  []Span
 	Local  bool
 	Copies int
+	// Neighbor is true for one copy at a peer without a disk. The answer is then nil or ErrUnconfirmed.
+	Neighbor bool
 
 	runs  []run
 	keyed bool   // a message has a key; only the peer's own disk stores keys, so no neighbor can replace it
-	last  uint64 // the position of the last message among all that this run has accepted
+	first uint64 // the position of the first message among all that this run has accepted
+	last  uint64 // the position of the last message
 
 	caller Caller
 	until  time.Time // when the wait ends, unless the missing copies are in flight
@@ -82,8 +86,8 @@ func CheckCopies(copies int) error {
 // Copies returns the number of copies that a sender's choice means, after applying the default. Any goroutine may call it.
 func (o *Outbox) Copies(chosen int) int { return cmp.Or(chosen, o.cfg.Copies, 1) }
 
-// Waits reports whether a message with the chosen number of copies must wait for its acknowledgement after it is accepted. Any
-// goroutine may call it.
+// Waits reports whether a message with the chosen number of copies needs a disk or another peer for its acknowledgement, and
+// fails without. Any goroutine may call it.
 func (o *Outbox) Waits(chosen int) bool {
 	copies := o.Copies(chosen)
 	return copies > 1 || copies == 1 && (o.cfg.Disk != nil || o.cfg.Visitor)
@@ -94,16 +98,19 @@ func (o *Outbox) Waits(chosen int) bool {
 func (o *Outbox) Request(receipts iter.Seq[Receipt]) (*Request, error) {
 	r := new(Request)
 	for receipt := range receipts {
-		if receipt.Lane == Transient || !o.Waits(receipt.Copies) {
+		if receipt.Lane == Transient || o.Copies(receipt.Copies) == Unsynced {
 			continue
 		}
 		count, err := o.count(receipt.ID)
-		if err != nil {
+		if err != nil && o.awaitsNeighbor(receipt.Copies) {
+			continue // That wait never fails.
+		} else if err != nil {
 			return nil, err
 		}
 		r.Spans = Append(r.Spans, Span{count, count})
 		r.Copies = max(r.Copies, o.Copies(receipt.Copies))
 		r.keyed = r.keyed || receipt.Keyed
+		r.first = min(cmp.Or(r.first, count), count)
 		r.last = max(r.last, count)
 		r.include(&receipt)
 	}
@@ -111,6 +118,7 @@ func (o *Outbox) Request(receipts iter.Seq[Receipt]) (*Request, error) {
 		return nil, nil
 	}
 	r.Local = r.Copies == 1 && o.cfg.Disk != nil
+	r.Neighbor = o.awaitsNeighbor(r.Copies)
 	return r, nil
 }
 
@@ -125,10 +133,14 @@ func (r *Request) include(m *Receipt) {
 	r.runs = append(r.runs, run{replica.Range{Publisher: journal.Publisher(m.Origin), First: m.Seq, Last: m.Seq}, m.Origin, m.Repeated})
 }
 
-// Await registers a caller that waits for r. Within CopiesLimit, the caller is answered with nil, a *Shortfall or a *DiskError.
-// The event loop must call Tend in the same turn.
+// Await registers a caller that waits for r. Within CopiesLimit, the caller is answered with nil, a *Shortfall, a *DiskError
+// or ErrUnconfirmed. The event loop must call Tend in the same turn.
 func (o *Outbox) Await(now time.Time, r *Request, caller Caller) {
 	r.caller = caller
+	if r.Neighbor {
+		o.awaitNeighbor(now, r)
+		return
+	}
 	r.until = now.Add(CopiesWithin)
 	r.limit = now.Add(CopiesLimit)
 	if o.cfg.Disk != nil {
@@ -162,6 +174,7 @@ func (r *Request) Expire() {
 // the core's effects.
 func (o *Outbox) Tend(now time.Time) {
 	o.serve(now)
+	o.tendNeighbor(now)
 	if len(o.requests) == 0 && len(o.commits) == 0 && !o.core.Replicas().CommitRequested() {
 		return
 	}
@@ -176,7 +189,7 @@ func (o *Outbox) Tend(now time.Time) {
 }
 
 // Deadline is when Tend must be called next. The zero time means never.
-func (o *Outbox) Deadline() time.Time { return o.deadline }
+func (o *Outbox) Deadline() time.Time { return deadline.Earlier(o.deadline, o.neighbor.deadline()) }
 
 func (o *Outbox) settle(now time.Time) {
 	var acks *Acks

@@ -40,6 +40,8 @@ func (c copiesCase) want() (late bool, answer error) {
 	switch {
 	case diskErr != nil && c.keyed:
 		return late, &DiskError{diskErr}
+	case c.disk == "none" && !c.visitor && c.copies == 1: // The neighbors here answer only queries: see neighbor_test.go.
+		return false, ErrUnconfirmed
 	case have >= c.copies:
 		return late, nil
 	case diskErr != nil && c.copies == 1:
@@ -109,7 +111,7 @@ func sameAnswer(got, want error) bool {
 		failure, ok := got.(*DiskError)
 		return ok && errors.Is(failure, want.Err)
 	}
-	return got == nil
+	return errors.Is(got, want)
 }
 
 func TestASenderIsAcknowledgedExactlyIfItHasItsCopies(t *testing.T) {
@@ -145,9 +147,10 @@ func TestARequestHasTheMostThatAnyOfItsMessagesAsksFor(t *testing.T) {
 		copies  int // 0 if nothing is awaited
 		spans   []Span
 	}{
-		{Config{}, false, []int{0, 1, Unsynced}, 0, nil},
-		{Config{}, false, []int{1, 3, 2}, 3, []Span{{2, 3}}},
-		{Config{Copies: 2}, false, []int{0, 1}, 2, []Span{{1, 1}}},
+		{Config{}, false, []int{0, 1, Unsynced}, 1, []Span{{1, 2}}},
+		{Config{Copies: Unsynced}, false, []int{0}, 0, nil},
+		{Config{}, false, []int{1, 3, 2}, 3, []Span{{1, 3}}},
+		{Config{Copies: 2}, false, []int{0, 1}, 2, []Span{{1, 2}}},
 		{Config{Visitor: true}, false, []int{0}, 1, []Span{{1, 1}}},
 		{Config{}, true, []int{0, Unsynced, 1}, 1, []Span{{1, 1}, {3, 3}}},
 		{Config{}, true, []int{2, 0}, 2, []Span{{1, 2}}},

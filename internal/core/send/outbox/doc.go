@@ -50,6 +50,9 @@
 // neighbors, which can also replace the copy on a failing disk. A caller waits for neighbors until they have made no progress
 // for [CopiesWithin], and at most for [CopiesLimit].
 //
+// A peer without a disk acknowledges one copy when a neighbor has the message too. That wait never fails: it ends with a
+// warning when the peer is alone, or after [NeighborWithin]. Later callers then do not wait until a neighbor confirms again.
+//
 // If one message of a batch has a key, the whole batch is written ahead, after all earlier messages. A failing disk blocks
 // nothing: the batch is then added out of order, and published without waiting for the sync.
 //

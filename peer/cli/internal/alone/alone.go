@@ -19,17 +19,19 @@ import (
 // aloneAnswerWithin limits the delay that checking the peer's neighbors adds to a send.
 const aloneAnswerWithin = 5 * time.Second
 
-// Warn warns if the peer has no neighbor, and names the effect on the command.
-func Warn(client *api.Client, s *iostreams.Streams, effect string) {
+// Warn warns if the peer has no neighbor, and names the effect on the command. It reports whether it has warned.
+func Warn(client *api.Client, s *iostreams.Streams, effect string) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), aloneAnswerWithin)
 	defer cancel()
 	// The status examines every reader, so it is fetched only to explain a warning.
 	if links, _ := client.Ready(ctx); links > 0 {
-		return
+		return false
 	}
-	if status := companyWithin(ctx, client); status.AloneMS > 0 {
+	status := companyWithin(ctx, client)
+	if status.AloneMS > 0 {
 		s.Sayf("warning: the peer %q has no neighbor, so %s; %s", status.Name, effect, status.Advice(s))
 	}
+	return status.AloneMS > 0
 }
 
 // Company is the part of a peer's status that says whether the peer has no neighbor, and why.

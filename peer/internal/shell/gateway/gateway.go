@@ -47,8 +47,12 @@ type Core struct {
 	Loop
 	// Sender publishes the messages of MQTT clients, by the same path as Node.Send.
 	Sender *sending.Sender
-	// Await is like Node.Await, but needs no slice of all receipts.
-	Await func(context.Context, iter.Seq[Receipt]) error
+	// Await is like Node.Await, but needs no slice of all receipts. unconfirmed means that the
+	// messages are acknowledged although only this node's memory is known to have them.
+	Await func(context.Context, iter.Seq[Receipt]) (unconfirmed bool, err error)
+	// SkipsNeighbor reports whether Await would return unconfirmed at once for one copy. If so, it
+	// warns as Await does, and the caller can acknowledge without Await.
+	SkipsNeighbor func() bool
 	// Folder is the path of the node's data folder, or empty if it has none.
 	Folder string
 	// Interfaces is Config.Interfaces.

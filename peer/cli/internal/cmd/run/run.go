@@ -62,7 +62,7 @@ type Cmd struct {
 
 	TransientTopics []string `help:"Make messages on these topics transient (not stored on disk) when they are published through this peer. Use it for senders that cannot set that option themselves. It does not apply to a message whose sender sets an id or asks for copies." placeholder:"FILTER"`
 
-	Copies    cmdflag.Copies `help:"When to acknowledge a message. 0: once this peer has it in memory. 1: once it is on this peer's disk, but without --data 1 acts like 0. 2 or 3: once that many peers have it, on disk if this peer has --data. This also applies to MQTT clients. A sender can override it. Default: 1." placeholder:"N"`
+	Copies    cmdflag.Copies `help:"When to acknowledge a message. 0: once this peer has it in memory. 1: once it is on this peer's disk, or without --data at a neighbor, for which it waits at most 3s. 2 or 3: once that many peers have it, on disk if this peer has --data. This also applies to MQTT clients. A sender can override it. Default: 1." placeholder:"N"`
 	SyncEvery time.Duration  `default:"1s" help:"How often to sync the data folder to disk when no sender is waiting for a sync, at most 1h. To reduce wear on an SD card, set several minutes and use --copies 0. Default: ${default}." placeholder:"DURATION"`
 
 	socketFlags

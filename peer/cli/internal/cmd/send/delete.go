@@ -3,6 +3,7 @@ package send
 import (
 	"bufio"
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -69,6 +70,9 @@ func (c *DeleteCmd) Run(s *iostreams.Streams) error {
 		}
 	}
 	im := importer{send: senderThrough(traces.OfCaller(), client, false)}
+	if links, _ := client.Ready(context.Background()); links > 0 { // Otherwise the read has warned already.
+		im.send = im.send.warningIfAlone(client, s)
+	}
 	im.done.Defaults.Copies = int(c.Copies)
 	for part := range slices.Chunk(values, deletionsAtOnce) {
 		var lines bytes.Buffer

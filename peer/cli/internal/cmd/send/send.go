@@ -10,7 +10,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/alecthomas/kong"
@@ -52,7 +51,7 @@ type Cmd struct {
 
 	Transient bool           `env:"-" help:"Send a transient message: it is not stored on disk, and does not push ordinary messages out of the log. A disconnected reader misses it."`
 	TTL       *time.Duration `env:"-" name:"ttl" help:"Time to live, such as 30s. After that time the message is no longer delivered, and a kept value is deleted. The message must have a topic." placeholder:"DURATION"`
-	Copies    cmdflag.Copies `env:"-" help:"When to acknowledge the message. 0: once the peer has it in memory. 1: once it is on the peer's disk, but without --data 1 acts like 0. 2 or 3: once that many peers have it, on disk if the peer has --data. Default: the peer's --copies." placeholder:"N"`
+	Copies    cmdflag.Copies `env:"-" help:"When to acknowledge the message. 0: once the peer has it in memory. 1: once it is on the peer's disk, or without --data at a neighbor, for which it waits at most 3s. 2 or 3: once that many peers have it, on disk if the peer has --data. Default: the peer's --copies." placeholder:"N"`
 
 	joining
 }
@@ -286,28 +285,39 @@ func senderThrough(ctx context.Context, client *api.Client, ids bool) sender {
 	}
 }
 
-// warningIfAlone returns a sender that warns after its first success if the peer has no neighbor.
+// warningIfAlone returns a sender that warns after its first success if the peer has no neighbor. It also
+// warns whenever the neighbors stop confirming its messages.
 func (through sender) warningIfAlone(client *api.Client, s *iostreams.Streams) sender {
-	check := sync.OnceFunc(func() { alone.Warn(client, s, "no other peer of this site gets this until one links to it") })
+	first := true
+	wasUnconfirmed := false
+	check := func(unconfirmed bool) {
+		lapsed := unconfirmed && !wasUnconfirmed
+		warned := (first || lapsed) && alone.Warn(client, s, "no other peer of this site gets this until one links to it")
+		if lapsed && !warned {
+			s.Sayf("warning: no neighbor has confirmed this, so it is lost if the peer stops before one gets it; check the links with `%s status`", s.Program)
+		}
+		first = false
+		wasUnconfirmed = unconfirmed
+	}
 	warning := through
 	warning.one = func(post node.Post) (api.Published, error) {
 		sent, err := through.one(post)
 		if err == nil {
-			check()
+			check(sent.Unconfirmed)
 		}
 		return sent, err
 	}
 	warning.batch = func(post node.Post) (api.Batch, error) {
 		sent, err := through.batch(post)
 		if sent.Count > 0 {
-			check()
+			check(sent.Unconfirmed)
 		}
 		return sent, err
 	}
 	warning.imports = func(lines []byte, options api.ImportOptions) (api.Imported, error) {
 		done, err := through.imports(lines, options)
 		if done.Count > 0 {
-			check()
+			check(done.Unconfirmed)
 		}
 		return done, err
 	}
