@@ -64,7 +64,7 @@ services:
       timeout: 10s   # a busy machine takes seconds to start the check
       start_period: 5s
       # No start_interval: Compose v2 refuses it where the engine is older than 25.
-    stop_grace_period: 5s
+    stop_grace_period: 25s   # a peer with the last copy stays for up to 20 s; if all stop together, none waits
     depends_on: [otel-collector]
     deploy:
       replicas: 6

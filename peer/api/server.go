@@ -395,6 +395,8 @@ func (s *Server) ready(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case err != nil:
 		fail(w, http.StatusServiceUnavailable, err.Error())
+	case st.Stopping:
+		fail(w, http.StatusServiceUnavailable, "the peer is stopping")
 	case !st.Ready:
 		fail(w, http.StatusServiceUnavailable, "no link yet, and the peer has not been alone long enough to assume that it is the first")
 	case st.AloneMS > 0:

@@ -14,7 +14,10 @@ func TestEachRouteWarnsIfNoNeighborHasConfirmed(t *testing.T) {
 	check := func(path string, want bool) {
 		t.Helper()
 		body, _, err := NewClient(s.Addr()).post(t.Context(), path, &node.Post{Text: []byte(`{"text":"a"}`)}, "", "it")
-		var got Published
+		var got struct {
+			Unconfirmed bool
+			Warning     string
+		}
 		if err != nil || json.Unmarshal(body, &got) != nil || got.Unconfirmed != want || strings.Contains(got.Warning, "no neighbor") != want {
 			t.Errorf("%s answers %s, %v; want a warning: %t", path, body, err, want)
 		}

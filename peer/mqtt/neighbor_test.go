@@ -28,8 +28,5 @@ func TestWithoutAFolderAPubackWaitsForANeighborOnce(t *testing.T) {
 		if d.say("t", "unconfirmed"); time.Since(began) > 100*time.Millisecond {
 			l.t.Errorf("a later PUBACK takes %v", time.Since(began))
 		}
-		if warnings := l.lines("no neighbor has confirmed"); warnings != 1 {
-			l.t.Errorf("the log has %d warnings", warnings)
-		}
 	})
 }

@@ -27,6 +27,7 @@ func (n *Node) core() *gateway.Core {
 		Wake:          func(f gateway.Feed) { f.(*Feed).sub.reader.Wake() },
 		Losses:        lossesOf, CountLoss: n.reading.losses.add, LossesCounted: n.reading.losses.total, Readiness: n.readiness,
 		OpenValues: n.reading.openValues, Copies: n.reading.copies,
+		Linger:      func() { n.lingering.allowed.Store(true) },
 		AdmitClient: n.admitClient, CheckDoors: n.checkDoors, Confine: n.confine,
 		Join: n.joinOnceLoaded, WithMember: withMember, Crashes: func(w gateway.Worker) map[int]int { return w.(*Worker).crashes },
 	}
@@ -41,7 +42,7 @@ func (n *Node) awaitEach(ctx context.Context, receipts iter.Seq[gateway.Receipt]
 func (n *Node) readiness(ctx context.Context) (gateway.Readiness, error) {
 	return loop.Ask(ctx, n.shell.Loop, func(now time.Time) gateway.Readiness {
 		m := n.shell.Mesh.Status(now)
-		return gateway.Readiness{Ready: m.Ready, Links: len(m.Links), AloneMS: aloneMS(n.monitor, now)}
+		return gateway.Readiness{Ready: m.Ready, Stopping: n.shell.Leaving(), Links: len(m.Links), AloneMS: aloneMS(n.monitor, now)}
 	})
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"sync/atomic"
 
 	"hearsay/internal/core/mesh"
 )
@@ -41,6 +42,30 @@ func (n *Node) Close() error {
 		return errors.Join(unsent, unsaved)
 	}
 	return cmp.Or(unsent, unsaved)
+}
+
+// lingering is the state of a stop that may outlast mesh.LeaveFor.
+type lingering struct {
+	allowed atomic.Bool // Close may linger.
+	logged  bool        // The log has said that the node lingers. Only the event loop accesses it.
+}
+
+// mayEnd reports whether a stopping node may leave now. It runs on the event loop, and logs why a stop takes long.
+func (n *Node) mayEnd() bool {
+	m := n.shell.Mesh
+	now := n.shell.Now()
+	handedOn := n.sender.HandedOn()
+	ends := handedOn || !now.Before(m.LeaveBy())
+	switch {
+	case !ends && !n.lingering.logged && m.Lingers(now):
+		n.lingering.logged = true
+		n.cfg.Log.Warn("this peer has the last copy of some messages or values, so it keeps serving them while a neighbor copies; a second signal stops it now",
+			"at_most", mesh.LingerFor)
+	case ends && !handedOn && n.lingering.logged && m.HasLastCopy():
+		n.cfg.Log.Warn("this peer stops before a neighbor has copied everything, so the rest is lost unless another peer has it",
+			"remedy", "run `hearsay wait caught-up` after each restart, or give the peers data folders (--data)")
+	}
+	return ends
 }
 
 // unsent returns an error if the node has ended with unacknowledged messages.

@@ -55,6 +55,7 @@ type Node struct {
 	watch      *watch        // Config.Watch
 	heap       *heap         // garbage and huge pages
 	traceState *traceState   // tracestate and baggage
+	lingering  lingering     // a stop with the last copy
 
 	takeover takeover // whether senders may leave their messages here
 
@@ -78,7 +79,7 @@ func Start(cfg Config) (*Node, error) {
 	n := &Node{cfg: cfg, perimeter: cfg.perimeter(), takeover: newTakeover(&cfg)}
 	n.shell = shell.New(loop.New(loop.Steps{
 		BeginTurn: n.beginTurn, EndTurn: n.endTurn,
-		BeginLeaving: n.beginLeaving, MayEnd: func() bool { return n.sender.HandedOn() }, End: n.lastTurn,
+		BeginLeaving: n.beginLeaving, MayEnd: n.mayEnd, End: n.lastTurn,
 	}), cfg.Log)
 	ids := outbox.NewKeys(maphash.MakeSeed())
 	n.folder, err = folder.Open(n.shell, cfg.folder(), &ids) // first, so that no peer waits for this one meanwhile

@@ -121,9 +121,10 @@ func (m *Mesh) route(now time.Time, effects []overlay.Effect) {
 			m.notesUp(&e)
 			continue
 		case overlay.Down:
+			broke := m.tree.LinkEnding(now, e.Conn, e.Reason)
 			m.tree.LinkDown(now, e.Conn)
 			m.replicas.LinkDown(e.Conn)
-			m.notesDown(&e)
+			m.notesDown(&e, broke)
 		}
 		m.out.Overlay = append(m.out.Overlay, e)
 	}

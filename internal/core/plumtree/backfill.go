@@ -50,6 +50,8 @@ import (
 //     only one;
 //   - just before it expires, if no neighbor has any of its messages. Otherwise, once it has
 //     expired and no history has arrived for 20 s;
+//   - ten seconds after the neighbor that had it has stopped, in a mesh without disks
+//     (backfill_stopped.go);
 //   - after ten minutes without progress, or sooner at a peer with a disk (restore.go). These
 //     timeouts do not apply while an absent machine may have the messages (absent.go).
 //
@@ -126,6 +128,8 @@ type backfillView struct {
 type backfillOrigin struct {
 	progressAt instant // progressAt is when a message last arrived for one of the origin's holes.
 	rank       int     // rank is the origin's position in the order of the origin table.
+
+	holders holders
 
 	awaitedUntil instant // The holes do not time out before this time, because a machine was absent.
 	// The holes have waited for a switched-off machine since the last progress.

@@ -142,7 +142,7 @@ func (b *backfill) awaitsOnlyExpired(o *origin) bool {
 
 // hopeless reports whether readers should continue without the messages of hole h.
 func (b *backfill) hopeless(o *origin, h *journal.Hole) bool {
-	timedOut := b.outwaited(o.waitsSince(h)) || b.unclaimedTooLong(o, h) || b.wasLeftAlone(o)
+	timedOut := b.outwaited(o.waitsSince(h)) || b.unclaimedTooLong(o, h) || b.wasLeftAlone(o) || b.leftWithHolder(o, h)
 	// A machine that was off has returned, and offers the messages. It may have so many others to
 	// send first that we have not asked for these yet.
 	hasReturned := b.now < o.backfill.awaitedUntil && b.claimed(o, h)
@@ -162,7 +162,11 @@ func (b *backfill) hopeless(o *origin, h *journal.Hole) bool {
 // claimed reports whether some neighbor may have a message of hole h: its high-water mark reaches
 // into the hole, and it has not reported those messages as missing.
 func (b *backfill) claimed(o *origin, h *journal.Hole) bool {
-	return b.anyView(o, func(v *view) bool { return min(v.has, h.High) > max(v.backfill.lack.upto, h.Low) })
+	return b.anyView(o, func(v *view) bool { return v.claims(h) })
+}
+
+func (v *view) claims(h *journal.Hole) bool {
+	return min(v.has, h.High) > max(v.backfill.lack.upto, h.Low)
 }
 
 // isClaimed reports whether some neighbor may have history of o that we await.

@@ -99,13 +99,25 @@ func (h *Host) Stop() {
 	h.judge.NoteStopping()
 	h.publisher.out.box.Close()
 	h.mesh.Leaving(h.local())
+	if h.sender == nil { // A program that embeds a peer calls Close, which does not linger.
+		h.mesh.Linger()
+	}
 	run := h.run
-	h.w.After(mesh.LeaveFor, func() {
-		if h.run == run && h.alive {
-			h.leave()
-		}
-	})
+	h.w.After(mesh.LeaveFor, func() { h.leaveUnlessLingering(run) })
 	h.perform()
+}
+
+// lingerCheckEvery is how often the simulator checks whether a lingering peer must leave.
+const lingerCheckEvery = 50 * time.Millisecond
+
+func (h *Host) leaveUnlessLingering(run uint32) {
+	switch {
+	case h.run != run || !h.alive:
+	case h.mesh.HasLastCopy() && h.local().Before(h.mesh.LeaveBy()):
+		h.w.After(lingerCheckEvery, func() { h.leaveUnlessLingering(run) })
+	default:
+		h.leave()
+	}
 }
 
 func (h *Host) leave() {

@@ -51,6 +51,9 @@ func (s *State) ReportProgress(now time.Time, log *journal.Log) {
 	}
 }
 
+// ReportsProgress reports whether a note comes from ReportProgress.
+func ReportsProgress(note wire.Note) bool { return note.Kind == noteBehind }
+
 // Draining records that bytes have arrived on a link with a backlog. That counts as progress, because the neighbor's answer
 // waits in the same queue.
 func (s *State) Draining(now time.Time, conn wire.Conn) {

@@ -16,6 +16,7 @@ import (
 	mobynet "github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
 
+	"hearsay/internal/core/mesh"
 	"hearsay/internal/hook"
 	"hearsay/lab/internal/fleet"
 	"hearsay/lab/internal/fleet/base"
@@ -113,14 +114,18 @@ func (r *run) Thaw(ctx context.Context) error {
 func (r *run) End(ctx context.Context, how fleet.FaultKind) error {
 	docker := r.fleet.docker
 	r.will(string(how))
-	ctx, cancel := context.WithTimeout(ctx, stopWithin+endWithin)
+	within := stopWithin
+	if how == fleet.Stop && !r.fleet.foreign {
+		within += mesh.LingerFor // The peer may have the last copy.
+	}
+	ctx, cancel := context.WithTimeout(ctx, within+endWithin)
 	defer cancel()
 	end := docker.ContainerWait(ctx, r.place.Key, client.ContainerWaitOptions{Condition: container.WaitConditionNotRunning})
 	var err error
 	if how == fleet.Kill {
 		_, err = docker.ContainerKill(ctx, r.place.Key, client.ContainerKillOptions{Signal: "SIGKILL"})
 	} else {
-		patience := int(stopWithin.Seconds())
+		patience := int(within.Seconds())
 		_, err = docker.ContainerStop(ctx, r.place.Key, client.ContainerStopOptions{Signal: "SIGTERM", Timeout: &patience})
 	}
 	if err != nil && !errdefs.IsNotFound(err) && !errdefs.IsConflict(err) {
@@ -130,7 +135,7 @@ func (r *run) End(ctx context.Context, how fleet.FaultKind) error {
 	case ended := <-end.Result:
 		r.over(string(how))
 		if how == fleet.Stop && ended.StatusCode == exitKilled {
-			return fmt.Errorf("%s did not end within %v, and was killed", r.place.Info.Name, stopWithin)
+			return fmt.Errorf("%s did not end within %v, and was killed", r.place.Info.Name, within)
 		}
 	case err := <-end.Error:
 		if !errdefs.IsNotFound(err) {

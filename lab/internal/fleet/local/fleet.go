@@ -19,6 +19,7 @@ import (
 
 	"hearsay/internal/hook"
 	"hearsay/internal/role"
+	"hearsay/internal/core/mesh"
 	"hearsay/lab/internal/fleet"
 	"hearsay/lab/internal/fleet/base"
 	"hearsay/peer/cli"
@@ -31,8 +32,8 @@ const (
 	startWithin = 20 * time.Second
 	// startsAtOnce is how many peers start at one time.
 	startsAtOnce = 8
-	// endWithin is how long a peer may take to end by itself: its goodbye, and two seconds for its last traces.
-	endWithin = 4 * time.Second
+	// endWithin is how long a peer may take to end by itself: the handover of a last copy, its goodbye, and its last traces.
+	endWithin = mesh.LingerFor + 4*time.Second
 )
 
 type Fleet struct {

@@ -69,6 +69,8 @@ type Core struct {
 	CheckDoors func() error
 	// Confine narrows the node's perimeter to loopback, unless it has a key or expects to be open.
 	Confine func() error
+	// Linger lets Node.Close wait for up to mesh.LingerFor while a neighbor copies what only this node has.
+	Linger func()
 	// Join is like Node.Join, but waits for as long as the node is loading the kept values.
 	Join func(context.Context, group.Options) (Worker, error)
 	// Crashes returns, for the batch that Worker.Next last returned, how often a consumer has
@@ -121,9 +123,10 @@ type ValuePages interface {
 
 // Readiness is the part of a node's status that GET /readyz reports.
 type Readiness struct {
-	Ready   bool
-	Links   int
-	AloneMS int64
+	Ready    bool
+	Stopping bool
+	Links    int
+	AloneMS  int64
 }
 
 // Overlay lets the MQTT server change what local subscribers read, without changing the log or

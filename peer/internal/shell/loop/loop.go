@@ -5,7 +5,6 @@ import (
 	"sync"
 	"time"
 
-	"hearsay/internal/core/mesh"
 	"hearsay/internal/core/send/outbox"
 )
 
@@ -28,7 +27,7 @@ type Steps struct {
 	// BeginLeaving runs once, in a turn after Stop was called.
 	BeginLeaving func()
 	// MayEnd is called after each iteration once the shutdown has begun. It reports whether the
-	// loop may end. After mesh.LeaveFor, the loop ends in any case.
+	// loop may end.
 	MayEnd func() bool
 	// End runs as the last turn.
 	End func()
@@ -81,7 +80,6 @@ func Run[Input any](l *Loop, inbox <-chan *Input, take func(*Input)) {
 // runTurns returns when the loop must end. It then holds l.turn.
 func runTurns[Input any](l *Loop, inbox <-chan *Input, take func(*Input)) {
 	stopping := l.stopping
-	var patience <-chan time.Time
 	l.endTurn()
 	for {
 		var input *Input
@@ -90,9 +88,6 @@ func runTurns[Input any](l *Loop, inbox <-chan *Input, take func(*Input)) {
 		select {
 		case <-stopping:
 			stopping = nil
-		case <-patience:
-			l.turn.Lock()
-			return
 		case input = <-inbox:
 		case call = <-l.calls:
 		case <-l.wake:
@@ -108,7 +103,6 @@ func runTurns[Input any](l *Loop, inbox <-chan *Input, take func(*Input)) {
 			l.callMore()
 		case stopping == nil && !l.leaving:
 			l.leaving = true
-			patience = time.After(mesh.LeaveFor)
 			l.steps.BeginLeaving()
 		}
 		l.endTurn()

@@ -209,6 +209,7 @@ func (c *Cmd) Run(s *iostreams.Streams) error {
 	logLeaving(ctx, log)
 	stopBridge()
 	stopMQTT()
+	gateway.Open(n).Linger()
 	if err := n.Close(); errors.Is(err, node.ErrNotSaved) {
 		log.Error("not all was saved", "err", err)
 	} else if err != nil && n.Saves() {
