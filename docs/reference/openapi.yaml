@@ -489,7 +489,7 @@ paths:
   /readyz:
     get:
       operationId: ready
-      summary: Check that the peer has a link, or has been alone for two seconds. It need not have caught up
+      summary: Check that the peer has a link, or has been alone for two seconds, and is not stopping. It need not have caught up
       responses:
         "200":
           description: It is ready
@@ -737,6 +737,7 @@ components:
         id: {type: string}
         trace_id: {type: string}
         transient: {type: boolean, description: It is a transient message. Otherwise it is an event}
+        unconfirmed: {type: boolean, description: "The peer has no data folder, and no neighbor has confirmed the message"}
         warning: {type: string, description: The message may not be what the request meant}
     Batch:
       type: object
@@ -745,6 +746,7 @@ components:
         count: {type: integer, description: How many lines are published}
         published: {type: array, items: {$ref: "#/components/schemas/Published"}}
         transient: {type: boolean, description: They are transient messages}
+        unconfirmed: {type: boolean, description: "The peer has no data folder, and no neighbor has confirmed the messages"}
         error: {type: string, description: Why the next line is not}
         warning: {type: string, description: The messages may not be what the request meant}
     Imported:
@@ -758,6 +760,7 @@ components:
         keyed: {type: integer, description: How many lines had an idempotency_key}
         repeated: {type: integer, description: How many of those were skipped}
         expired: {type: integer, description: How many lines were skipped because their time to live has ended}
+        unconfirmed: {type: boolean, description: "The peer has no data folder, and no neighbor has confirmed all messages"}
         ignored_ids: {type: integer, description: How many events without a key had an id that no peer has printed}
         line: {type: integer, description: "The line at which the import stopped, counted from 1"}
         error: {type: string, description: Why it stopped}
