@@ -103,8 +103,10 @@ func (n *Node) Listen(options ListenOptions) (*Subscription, error) {
 			return nil, err
 		}
 	}
+	var folder string
 	s := n.reading.begin(wanted, func(s *Subscription, _ time.Time) {
 		s.name = options.Name
+		folder = n.folderID()
 		s.alone = n.shell.Mesh.ValueState() == journal.ValuesAlone
 		s.forgotten = n.shell.Mesh.Log().Forgotten()
 		s.progress.confirms = options.Confirms
@@ -116,7 +118,7 @@ func (n *Node) Listen(options ListenOptions) (*Subscription, error) {
 		}
 	})
 	if options.Name != "" {
-		if err := s.enlist(&options, n.services, n.Name()); err != nil {
+		if err := s.enlist(&options, n.services, n.Name(), folder); err != nil {
 			s.Close()
 			return nil, err
 		}

@@ -53,11 +53,19 @@ type listing struct {
 	rewrite   bool        // The next write must not be skipped, because a reader with the same name may have overwritten our record.
 }
 
+// folderID returns the ID of the node's data folder, or "" without one. It runs on the event loop.
+func (n *Node) folderID() string {
+	if id := n.shell.Mesh.Log().Evidence().Identity().ID; id != 0 {
+		return fmt.Sprintf("%016x", id)
+	}
+	return ""
+}
+
 // enlist registers a new subscription as a named reader.
-func (s *Subscription) enlist(options *ListenOptions, v *services, peer string) error {
+func (s *Subscription) enlist(options *ListenOptions, v *services, peer, folder string) error {
 	l := &listing{services: v, name: options.Name, noteChange: s.noteChange, passTimer: time.NewTimer(passEvery)}
 	l.passPlanned.Store(true)
-	l.record = lag.Record{Name: options.Name, Filters: slices.Clone(options.Topics), Peer: peer, Position: s.Position(), Open: true}
+	l.record = lag.Record{Name: options.Name, Filters: slices.Clone(options.Topics), Peer: peer, Folder: folder, Position: s.Position(), Open: true}
 	if err := l.announce(nil); err != nil {
 		return fmt.Errorf("the reader %q cannot be listed: %w", options.Name, err)
 	}

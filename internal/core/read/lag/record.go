@@ -47,7 +47,8 @@ type Record struct {
 	Unread bool `json:"-"`
 
 	Filters  []string `json:"filters,omitempty"`
-	Peer     string   `json:"peer"` // the peer at which the reader last read
+	Peer     string   `json:"peer"`             // the peer at which the reader last read
+	Folder   string   `json:"folder,omitempty"` // the ID of that peer's data folder; releases up to 0.11.0 do not set it
 	Position string   `json:"position"`
 	Open     bool     `json:"open,omitempty"` // Peer has not seen the reader stop; release 0.5.0 does not set this field
 	Failure  Failure  `json:"failure,omitzero"`

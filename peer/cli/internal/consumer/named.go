@@ -23,7 +23,20 @@ const (
 )
 
 // peerIdentity is the part of a peer's status that says which peer it is.
-type peerIdentity struct{ ID, Name string }
+type peerIdentity struct {
+	ID       string `json:"id"`
+	Name     string `json:"name"`
+	FolderID string `json:"folder_id"`
+}
+
+// hasWritten reports whether record is from this peer's machine. A data folder identifies a machine
+// better than its name, which may change or be shared.
+func (p peerIdentity) hasWritten(record *lag.Record) bool {
+	if p.FolderID != "" && record.Folder != "" {
+		return p.FolderID == record.Folder
+	}
+	return p.Name == record.Peer
+}
 
 // resumeByName moves the reader to the position that the mesh stores for its name, or else to the
 // present. It logs which of the two applies. The caller must end the prelude, also after an error.
@@ -72,7 +85,7 @@ func (c *Consumer) storedProgress(ctx context.Context, peer *api.Client) (positi
 	record, whyNot, err := c.ownRecord(ctx, peer, self)
 	// The list of connected readers can take seconds at a young peer, so ask only if there may be one.
 	if err == nil && whyNot == "" && record.Open {
-		if isNameTaken(ctx, peer, c.cfg.Name, self) {
+		if isNameTaken(ctx, peer, c.cfg.Name, self.ID, record.Peer) {
 			return "", "another reader of this name is connected", nil
 		}
 		record, whyNot, err = c.ownRecord(ctx, peer, self) // A reader writes it once more when it leaves.
@@ -93,7 +106,9 @@ func (c *Consumer) ownRecord(ctx context.Context, peer *api.Client, self peerIde
 	switch {
 	case damage != nil:
 		whyNot = "the stored progress of this name is damaged"
-	case record.Peer != self.Name:
+	case !self.hasWritten(&record) && record.Peer == self.Name:
+		whyNot = "the stored progress of this name is from a machine of the same name, with another data folder"
+	case !self.hasWritten(&record):
 		whyNot = fmt.Sprintf("the stored progress of this name is from the machine %q", record.Peer)
 	case !slices.Equal(asSet(record.Filters), asSet(c.cfg.Topics)):
 		whyNot = fmt.Sprintf("the stored progress of this name is for the filters %q", record.Filters)
@@ -105,9 +120,9 @@ func asSet(list []string) []string { return slices.Compact(slices.Sorted(slices.
 
 // isNameTaken reports whether a reader of this name stays connected for namesakeWithin. If the peer
 // cannot tell, the name counts as free, because a reader that resumes wrongly loses nothing.
-func isNameTaken(ctx context.Context, peer *api.Client, name string, self peerIdentity) bool {
+func isNameTaken(ctx context.Context, peer *api.Client, name, peerID, lastPeerName string) bool {
 	// The token of a peer that has crashed outlives it for some seconds, also after its restart.
-	isLive := func(token api.Token) bool { return token.Peer == self.ID || token.PeerName != self.Name }
+	isLive := func(token api.Token) bool { return token.Peer == peerID || token.PeerName != lastPeerName }
 	for waited := time.Duration(0); waited < namesakeWithin; waited += namesakeEvery {
 		tokens, _, err := peer.Tokens(ctx, lag.Topic(name))
 		if err != nil || !slices.ContainsFunc(tokens, isLive) || sleep(ctx, namesakeEvery) != nil {

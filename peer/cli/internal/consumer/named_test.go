@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"hearsay/internal/core/read/lag"
 	"hearsay/peer/api"
 	"hearsay/peer/cli/internal/bookmark"
 )
@@ -60,4 +61,13 @@ func TestTheLookupEndsWithTheReader(t *testing.T) {
 			t.Errorf("it ends after %v with %v; the peer has answered: %v", time.Since(began), err, c.Answered())
 		}
 	})
+}
+
+func TestADataFolderTellsMachinesOfOneNameApart(t *testing.T) {
+	self := peerIdentity{Name: "pi", FolderID: "1"}
+	for folder, want := range map[string]bool{"1": true, "2": false, "": true} {
+		if got := self.hasWritten(&lag.Record{Peer: "pi", Folder: folder}); got != want {
+			t.Errorf("a record with the folder %q counts as this machine's: %v", folder, got)
+		}
+	}
 }

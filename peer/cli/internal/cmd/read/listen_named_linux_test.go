@@ -43,3 +43,16 @@ func TestANamedReaderDoesNotPassLinesThatStayInItsPipe(t *testing.T) {
 	sh.Start(append(listen, "--until", "now")...).WantOutput(orderLines(5, 10))
 	sh.Start(append(listen, "--until", "now")...).WantOutput("")
 }
+
+func TestANamedReaderFollowsItsDataFolder(t *testing.T) {
+	t.Parallel()
+	sh := clitest.NewShell(t)
+	data := []string{"--data", t.TempDir()}
+	peer := sh.StartPeer("ann", data...)
+	listen := []string{"listen", "jobs", "--name", "billing", "--count", "1", "--exec", "cat"}
+	sh.SendJobs("a\nb\n")
+	sh.Start(append(listen, "--history")...).WantOutput("a")
+	peer.End(syscall.SIGTERM)
+	sh.StartPeer("renamed", data...)
+	sh.Start(listen...).WaitFor("the reader resumes").WantOutput("b")
+}
