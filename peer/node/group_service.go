@@ -28,7 +28,7 @@ func (v *services) newGroups(cfg *Config) *group.Peer {
 // tendGroups does the pending work of the consumer groups. It runs in each iteration of the event loop.
 // It reports whether the groups have queued messages that must be published.
 func (v *services) tendGroups() (wrote bool) {
-	if !v.groups.Active() {
+	if v.groups.Idle() {
 		return false
 	}
 	now := v.shell.Now()

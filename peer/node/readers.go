@@ -72,6 +72,9 @@ type GroupMember struct {
 	Shards []int `json:"shards,omitempty"`
 	// Job is the ID of the member's oldest unacknowledged message, once the member has worked on that message for a second.
 	Job string `json:"job,omitempty"`
+	// WaitsFor is set if the member stands by because the group's oldest jobs have left the log of its peer. It is the name of
+	// another member's peer that still has them.
+	WaitsFor string `json:"waits_for,omitempty"`
 	// LastError is set only for a standby member. It is the error after which a member at the same peer gave up its work.
 	// LastErrorMS is the age of that error.
 	LastError   string `json:"last_error,omitempty"`
@@ -276,7 +279,7 @@ func readerOf(record *lag.Record) Reader {
 	r.Filters = group.UserFilters(r.Filters)
 	r.Shards = len(record.Group.Shards)
 	for _, m := range record.Group.Members {
-		member := GroupMember{Peer: m.Peer, Label: m.Label, Shards: m.Shards, Job: m.Job, LastError: m.Error}
+		member := GroupMember{Peer: m.Peer, Label: m.Label, Shards: m.Shards, Job: m.Job, WaitsFor: m.Awaits, LastError: m.Error}
 		if m.Error != "" {
 			member.LastErrorMS = max(time.Since(m.FailedAt).Milliseconds(), 0)
 		}

@@ -97,6 +97,13 @@ func (h *Host) join(options group.Options, changed func()) (*group.Member, error
 	if h.attendance == nil {
 		h.attend()
 	}
+	h.openWorkplace()
+	h.judge.NoteJoining()
+	h.publisher.publishIfQueued() // A new group must start after the messages that were already sent.
+	return h.workplace.Join(h.local(), options, changed)
+}
+
+func (h *Host) openWorkplace() {
 	if h.workplace == nil {
 		h.workplace = &workplace{Peer: group.NewPeer(group.Config{
 			Self: h.mesh.TransientSelf(), Name: h.Name, Log: h.mesh.Log(), Presence: h.attendance.State, Retain: h.retain(),
@@ -104,9 +111,6 @@ func (h *Host) join(options group.Options, changed func()) (*group.Member, error
 			HasSynced: func(revision uint64) bool { return h.disk == nil || h.mesh.Log().ValueFeeder().Has(revision) },
 		})}
 	}
-	h.judge.NoteJoining()
-	h.publisher.publishIfQueued() // A new group must start after the messages that were already sent.
-	return h.workplace.Join(h.local(), options, changed)
 }
 
 func (h *Host) setRecord(_ time.Time, post *outbox.Post) error {
@@ -140,7 +144,17 @@ func (h *Host) reportGroup(report group.Report) {
 // tendGroups lets the peer's consumer groups do their pending work, and reports whether they have queued a message to
 // publish.
 func (h *Host) tendGroups() (wrote bool) {
-	return h.workplace != nil && h.attends() && !h.down && h.workplace.Tend(h.local())
+	if !h.attends() || h.down {
+		return false
+	}
+	if h.w.hasGroup { // A peer without members answers the inquiries of other peers.
+		h.openWorkplace()
+	}
+	wrote = h.workplace != nil && h.workplace.Tend(h.local())
+	if wrote {
+		h.judge.NoteJoining() // The answer to an inquiry is a name too, like that of a member.
+	}
+	return wrote
 }
 
 // stopGroups ends the consumer group members of a peer that shuts down gracefully.

@@ -62,7 +62,7 @@ type Host struct {
 	attendance *attendance     // nil without presence
 	roster     roster          // nil unless the World keeps rosters
 	bundler    *mesh.Bundler   // nil while the peer does not run
-	workplace  *workplace      // nil until a worker joins at this run
+	workplace  *workplace      // nil until this run has to do with a consumer group
 
 	site       *Host    // whose place in the network it has: itself, unless it is a sender's machine
 	beside     []*Host  // the machines of senders that have this one as their site

@@ -34,8 +34,7 @@ func (g *group) countBacklog(now time.Time, m *Member) (count int, exact bool) {
 		cursor := log.Peek(position)
 		log.Select(&cursor, m.filters, false)
 		for _, message := range log.Read(&cursor, nil, maxAbandonedRead) {
-			expired := message.TTL > 0 && message.TimeLeft(now) <= 0
-			if !message.Current && !message.Transient && !expired && ShardOf(&message, start.Shards) == i {
+			if !message.Current && !message.Transient && !hasExpired(&message, now) && ShardOf(&message, start.Shards) == i {
 				count++
 			}
 		}

@@ -21,6 +21,7 @@ type group struct {
 	board    board
 	starts   starts
 	rivals   rivals
+	standby  standby
 
 	shards [SharedShards]*shard // the shards that members at this peer have claimed
 	dealt  [SharedShards]*Member
@@ -70,6 +71,7 @@ func (g *group) see(r roster) {
 			g.dealt[i] = g.member(t.ID)
 		}
 	}
+	g.noteMemberPeers()
 }
 
 func mismatch(m *Member, other *token) error {
@@ -109,6 +111,7 @@ func (g *group) tend(now time.Time) {
 	for i := range g.shards {
 		g.tendShard(now, i)
 	}
+	g.tendStandby(now)
 	for _, m := range g.members {
 		m.tend(now)
 	}
@@ -138,6 +141,7 @@ func (g *group) tendShard(now time.Time, i int) {
 		}
 	case s.cursor != nil:
 		s.reportUnsureOrder()
+		s.reportOverdueLoss(now)
 		s.saveIfDue(now)
 	case s.claimHasStood(now) && !g.roster.heldByOther(i, s.holder.token.ID) && len(g.starts.all) == 1 && !g.rivals.pending:
 		s.open(now)
@@ -168,6 +172,7 @@ func (g *group) stop(now time.Time, why error) {
 // close runs after the last member at this peer is gone. A temporary group is deleted when its last member in the mesh
 // leaves. It is not deleted when that member only becomes unreachable, because the cause may be a partition.
 func (g *group) close(now time.Time, last *Member) {
+	g.leaveInquiry(now)
 	if len(g.admitted) == 0 && g.starts.temporary() {
 		g.reportAbandoned(now, last)
 		for _, e := range g.board {

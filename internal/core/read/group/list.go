@@ -32,6 +32,7 @@ type Present struct {
 	Label  string
 	Shards []int  // the shards that the member holds; empty for a standby
 	Job    string // the ID of the message that the member has been processing for at least slowAfter
+	Awaits string // the name of a peer that has jobs which the member's peer lacks; the member stands by meanwhile
 
 	// Error is a standby's last error, saved at FailedAt. Members at one peer share their records, and so they share this error.
 	Error    string
@@ -102,7 +103,7 @@ func summarize(b board, members roster) Summary {
 		if b.isLeftOver(&t, members) {
 			continue
 		}
-		member := Present{ID: t.ID, Peer: t.peer, Label: t.Label, Job: t.Job}
+		member := Present{ID: t.ID, Peer: t.peer, Label: t.Label, Job: t.Job, Awaits: t.Awaits}
 		for i := range min(t.Shards, SharedShards) {
 			if t.holds(i) {
 				member.Shards = append(member.Shards, i)

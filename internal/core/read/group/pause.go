@@ -51,9 +51,10 @@ func (m *Member) noteLoad(now time.Time) {
 // pauseOrResume decides whether an admitted member is assigned shards.
 func (m *Member) pauseOrResume(now time.Time) {
 	g, p := m.group, &m.pausing
+	m.token.Awaits = g.standby.awaited
 	if m.token.Active {
 		p.blocked = m.isBlocked(now) && !planted.On(planted.NeverPause)
-		if p.blocked || g.roster.hasWider(&m.token) {
+		if p.blocked || g.roster.hasWider(&m.token) || m.token.Awaits != "" {
 			m.pause(now)
 		}
 		return
@@ -93,7 +94,7 @@ func (m *Member) mayWork(now time.Time) bool {
 	switch {
 	case g.roster.hasWider(&m.token) || m.anyOtherActive(func(t *token) bool { return !t.agrees(&m.token) }):
 		return false // all active members must have the same filters
-	case m.awaitsCatchUp(now):
+	case g.standby.awaited != "", m.awaitsCatchUp(now):
 		return false
 	case !m.anyOtherActive(func(*token) bool { return true }):
 		return true
@@ -123,8 +124,7 @@ func (m *Member) anyOtherActive(matches func(*token) bool) bool {
 // Others returns the number of other reachable members that could take over this member's work.
 func (m *Member) Others() (count int) {
 	for _, t := range m.group.admitted {
-		wider := t.Width > m.token.Width && t.ranksAgainst(&m.token)
-		if t.ID != m.token.ID && (t.agrees(&m.token) || wider) {
+		if t.ID != m.token.ID && t.Awaits == "" && t.canReplace(&m.token) {
 			count++
 		}
 	}

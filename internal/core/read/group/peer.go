@@ -62,13 +62,17 @@ type Peer struct {
 	joined  int                 // the number of members that have joined; used for member IDs
 	limits  map[string]uint64
 
+	inquiries int       // the number of inquiries that this peer has opened; used for their IDs
+	answers   []*answer // one for each open inquiry of another peer that names this one
+	revision  uint64    // the value table's revision when it was last searched for inquiries
+
 	staleRosters bool      // a token of a group has changed
 	wrote        bool      // this turn has set a value, or changed a token
 	more         bool      // a cursor's queue was full, so the log may have more messages for it
 	due          time.Time // see Deadline
 }
 
-// NewPeer returns a peer without members. It costs nothing until one joins.
+// NewPeer returns a peer without members. Until one joins, it only answers the inquiries of other peers.
 func NewPeer(cfg Config) *Peer { return &Peer{cfg: cfg, limits: map[string]uint64{}} }
 
 // Join adds a member. A later call of Tend admits or rejects it. Tend calls changed whenever the member's State changes.
@@ -112,6 +116,11 @@ func (p *Peer) groupOf(name string) *group {
 // Active reports whether the peer has a member.
 func (p *Peer) Active() bool { return len(p.groups) > 0 }
 
+// Idle reports whether Tend has nothing to do.
+func (p *Peer) Idle() bool {
+	return !p.Active() && len(p.answers) == 0 && p.revision == p.cfg.Log.ValueTable().Revision()
+}
+
 // See notifies the Peer of changes in presence. The caller must call Tend later in the same turn.
 func (p *Peer) See(changes []presence.Change) {
 	if !p.Active() {
@@ -122,6 +131,8 @@ func (p *Peer) See(changes []presence.Change) {
 		for _, g := range p.groups {
 			if g.key == c.Name {
 				g.notePresence(c)
+			} else if strings.HasPrefix(c.Name, g.key) {
+				g.standby.stale = true
 			}
 		}
 	}
@@ -132,9 +143,16 @@ func (p *Peer) See(changes []presence.Change) {
 // then advance presence, and then run another turn.
 func (p *Peer) Tend(now time.Time) (wrote bool) {
 	p.due = time.Time{}
-	if !p.Active() {
-		return false
+	p.tendAnswers(now)
+	if p.Active() {
+		p.tendGroups(now)
 	}
+	wrote = p.wrote
+	p.wrote = false
+	return wrote
+}
+
+func (p *Peer) tendGroups(now time.Time) {
 	p.more = false
 	p.cursors.Turn(p.cfg.Log, func() time.Time { return now }, (*shard).fill)
 	p.readRosters()
@@ -146,9 +164,6 @@ func (p *Peer) Tend(now time.Time) (wrote bool) {
 	if p.more {
 		p.wakeAt(now)
 	}
-	wrote = p.wrote
-	p.wrote = false
-	return wrote
 }
 
 func (p *Peer) readRosters() {
@@ -168,11 +183,12 @@ func (p *Peer) Stop(now time.Time, why error) {
 		g.stop(now, why)
 	}
 	p.groups = nil
+	p.answers = nil
 }
 
 // Deadline returns when Tend must next be called if no input arrives. The zero time means never.
 func (p *Peer) Deadline() time.Time {
-	if !p.Active() {
+	if !p.Active() && len(p.answers) == 0 {
 		return time.Time{}
 	}
 	return p.due

@@ -20,6 +20,7 @@ import (
 //	PREFIX HASH/start/START         a start record
 //	PREFIX HASH/SHARD/PEER          a peer's progress in a shard
 //	PREFIX HASH/SHARD/PEER/DIGEST   a peer's progress with filters that differ from the start record's (see reading)
+//	PREFIX HASH/inquiry/PEER        a peer's inquiry, and the tokens that answer it
 const Prefix = "$hearsay/group/"
 
 // startShard is the value of record.Shard in a start record.
@@ -57,6 +58,8 @@ type record struct {
 	Attempts []attempt `json:"attempts,omitempty"` // attempt counts of unacknowledged messages
 	Error    string    `json:"error,omitempty"`    // the holder's last error
 	Held     bool      `json:"held,omitempty"`     // the member still held the shard, and was not releasing it
+
+	MemberPeers []string `json:"member_peers,omitempty"` // the names of the other peers that have had members
 
 	GivenUp storedGivenUp `json:"given_up,omitzero"`
 
@@ -157,6 +160,8 @@ func (b board) resume(start *record, shard int, r reading) (*record, *journal.Po
 	}
 	return &base.record, position
 }
+
+func hasExpired(m *journal.Message, now time.Time) bool { return m.TTL > 0 && m.TimeLeft(now) <= 0 }
 
 // age is how long ago a message was published, by the log's clock.
 func age(m *journal.Message, now time.Time) time.Duration { return m.TTL - m.TimeLeft(now) }

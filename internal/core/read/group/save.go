@@ -37,6 +37,8 @@ type saving struct {
 	position string // the position in the last saved record, or in the record from which the shard resumed
 	error    string // the error in the same record as position
 
+	memberPeers []string // the field MemberPeers of the last saved record
+
 	progressed bool // the shard has made progress since the last save
 	confirmed  int  // the number of messages acknowledged since the last save
 	atOnce     bool // the next save must not wait for saveEvery
@@ -77,7 +79,9 @@ func (s *shard) saveIfDue(now time.Time) {
 }
 
 func (s *shard) positionText(now time.Time) string {
-	s.cursor.Settle()
+	if !s.withheld.exists() { // Settle would move the position past the missing messages.
+		s.cursor.Settle()
+	}
 	return s.cursor.Position(now)
 }
 
@@ -88,7 +92,7 @@ func (s *shard) save(now time.Time, urgent bool) error {
 	r := record{
 		Group: g.name, Shards: s.holder.token.Shards, Shard: s.index, Start: s.start, Filters: s.holder.options.Topics, Peer: g.peer.cfg.Name,
 		Position: s.positionText(now), Loss: s.untold, Attempts: s.attempts, Error: s.holder.lastError, Held: !s.yielding,
-		GivenUp: s.givenUp.store(now), Handover: s.handover(now), Added: s.reading.added,
+		GivenUp: s.givenUp.store(now), Handover: s.handover(now), Added: s.reading.added, MemberPeers: s.memberPeersToSave(),
 	}
 	for i := range s.pending {
 		r.add(s.pending[i].shown)
@@ -110,6 +114,7 @@ func (s *shard) save(now time.Time, urgent bool) error {
 		v.text = post.Text
 		v.position = r.Position
 		v.error = r.Error
+		v.memberPeers = r.MemberPeers
 		v.progressed = false
 	}
 	return err

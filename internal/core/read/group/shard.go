@@ -68,6 +68,7 @@ type shard struct {
 	position *journal.Position // the cursor's position
 	pending  []pending         // empty, or begins with a message that was delivered to the holder
 	untold   Loss              // losses attached to skipped messages and not yet reported
+	withheld withheld          // a loss that the position must not pass yet
 	attempts []attempt
 	givenUp  GivenUp // the value in the shard's last record
 
@@ -177,7 +178,7 @@ func (s *shard) join(e *entry) {
 
 func (s *shard) fill() {
 	_, lost := s.cursor.Fill(s.group.peer.cfg.Log)
-	s.holder.noteLoss(lost, s.cursor.Cause())
+	s.noteLoss(lost, s.cursor.Cause())
 	s.atEnd = s.cursor.AtEnd()
 }
 
@@ -216,15 +217,17 @@ func (s *shard) ready(now time.Time) bool {
 				peer.more = true
 			}
 			if len(s.cursor.Rest()) == 0 {
-				if s.atEnd {
+				if !s.stopsAt(nil) && s.atEnd {
 					s.transients.reach(now)
 				}
 				return false
 			}
 		}
 		m := &s.cursor.Rest()[0]
-		expired := m.TTL > 0 && m.TimeLeft(now) <= 0
-		if ShardOf(m, s.holder.token.Shards) == s.index && !peer.cfg.Log.HasRead(s.position, m) && !expired && !s.transients.covers(m) {
+		if s.stopsAt(m) {
+			return false
+		}
+		if ShardOf(m, s.holder.token.Shards) == s.index && !peer.cfg.Log.HasRead(s.position, m) && !hasExpired(m, now) && !s.transients.covers(m) {
 			if !s.partials.covers(peer.cfg.Log, m) {
 				return true
 			}

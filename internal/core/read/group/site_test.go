@@ -35,13 +35,17 @@ type machine struct {
 	muted    bool          // its values stay out of the log, as transient ones do
 	loading  bool          // it lacks the values of the mesh
 	unsynced bool          // its disk does not sync
+	isOld    bool          // it has no members, and answers no inquiry, like an earlier release
 	reports  []Report
 }
 
-func newSite(t *testing.T) (s *site, a, b *machine) {
+func newSite(t *testing.T) (s *site, a, b *machine) { return newSiteWithLogs(t, [2]int{}) }
+
+// newSiteWithLogs gives each machine a log of the given number of bytes. Zero means no limit.
+func newSiteWithLogs(t *testing.T, bytes [2]int) (s *site, a, b *machine) {
 	s = &site{t: t, now: noon}
 	for i := range s.machines {
-		m := &machine{site: s, log: journaltest.Start(journaltest.Config{}, noon), self: journaltest.NewPublisher(i)}
+		m := &machine{site: s, log: journaltest.Start(journaltest.Config{Memory: bytes[i]}, noon), self: journaltest.NewPublisher(i)}
 		m.presence = presence.New(m.self.ID, m.self.Name, noon)
 		m.presence.Linked(noon, true)
 		m.Peer = NewPeer(Config{
@@ -97,7 +101,9 @@ func (m *machine) turn(other *machine) (published bool) {
 		return true
 	})
 	m.See(m.presence.Changes())
-	published = m.Tend(s.now) || published
+	if !m.isOld {
+		published = m.Tend(s.now) || published
+	}
 	for _, post := range m.posts {
 		s.version++
 		m.publish(wire.Head{Topic: post.Topic, Version: s.version, Hidden: true, Headers: post.Headers}, string(post.Text))

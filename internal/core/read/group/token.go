@@ -24,6 +24,7 @@ type token struct {
 	Paused bool   `json:"paused,omitempty"` // the member is admitted but temporarily inactive
 	Busy   bool   `json:"busy,omitempty"`   // the member uses Share and has had work continuously for slowAfter
 	Job    string `json:"job,omitempty"`    // the ID of the oldest unacknowledged message, once it has taken slowAfter
+	Awaits string `json:"awaits,omitempty"` // the member stands by for jobs that its peer lacks, and the named peer has
 
 	peer string      // the name of its peer
 	run  wire.Origin // the run of that peer
@@ -50,6 +51,11 @@ func (t *token) admitted() bool { return t.Active || t.Paused }
 // then pauses.
 func (t *token) ranksAgainst(other *token) bool {
 	return t.Shards == other.Shards && t.Width != other.Width
+}
+
+// canReplace reports whether t's member would get all of the other member's messages.
+func (t *token) canReplace(other *token) bool {
+	return t.agrees(other) || t.Width > other.Width && t.ranksAgainst(other)
 }
 
 func digest(filters []string) string {

@@ -107,6 +107,9 @@ func (c *crew) start(topic string) *groupStart {
 // NoteGroupRecord records that the peer has written or deleted one of the group's records. For a start record, it
 // returns the number of that record, counted from 1. Otherwise it returns 0.
 func (h *Host) NoteGroupRecord(post *outbox.Post) (start int) {
+	if strings.Contains(post.Topic, "/inquiry/") {
+		return 0
+	}
 	c := h.w.crew
 	c.notePosition(post.Text)
 	if !strings.Contains(post.Topic, startPart) {

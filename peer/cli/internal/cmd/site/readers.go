@@ -118,7 +118,11 @@ func memberRow(m *node.GroupMember, group *node.Reader) []string {
 	case group.Shards > 1:
 		shards = strings.Trim(fmt.Sprint(m.Shards), "[]")
 	}
-	return []string{"  " + cmp.Or(m.Label, m.Peer), "member", m.Peer, state, "-", "-", "-", shards, cmp.Or(m.Job, "-"), errorText(m.LastError, m.LastErrorMS)}
+	problem := errorText(m.LastError, m.LastErrorMS)
+	if m.WaitsFor != "" {
+		problem = "its peer no longer has the oldest jobs, so it waits for a member at " + m.WaitsFor + ", which has them"
+	}
+	return []string{"  " + cmp.Or(m.Label, m.Peer), "member", m.Peer, state, "-", "-", "-", shards, cmp.Or(m.Job, "-"), problem}
 }
 
 func readerWaiting(r *node.Reader) string {

@@ -67,3 +67,16 @@ g     group   a     connected  0        0s   o/#; no member reads r/# (2 waiting
 		t.Errorf("got\n%s", got)
 	}
 }
+
+func TestTheTableSaysForWhichPeerAMemberStandsBy(t *testing.T) {
+	got := string(readersTable([]node.Reader{{
+		Name: "g", Group: true, Shards: 1, Peer: "plc", Connected: true, Members: []node.GroupMember{{Peer: "plc", WaitsFor: "vision"}},
+	}}))
+	const want = `NAME   KIND    PEER  STATE      WAITING  LAG  FILTERS  LAST ERROR
+g      group   plc   connected  0        0s   (all)    -
+  plc  member  plc   standby    -        -    -        its peer no longer has the oldest jobs, so it waits for a member at vision, which has them
+`
+	if got != want {
+		t.Errorf("got\n%s", got)
+	}
+}
