@@ -65,6 +65,7 @@ func (h *Host) Kill() {
 func (h *Host) Crash() {
 	if h.disk != nil {
 		h.disk.cutPower()
+		h.notePowerCut()
 	}
 	if !h.alive {
 		return

@@ -81,7 +81,7 @@ func (r *replay) poll() {
 	r.host.after(0, r.sub.Close) // Close later, because the turn is still iterating over the subscriptions.
 	cause := r.sub.reader.Incomplete()
 	r.host.tell("ends a read by time with %d messages, incomplete: %q", r.judge.Count(), cause)
-	r.judge.NoteEnd(cause != "")
+	r.judge.NoteEnd(cause, r.sub.Missed()+r.sub.Gaps() > 0)
 }
 
 // tell reports to the watchers what a program at the host was told.

@@ -6,7 +6,7 @@ import (
 )
 
 // Subscription is a reader at a peer, with the same rules as a subscription of package node. It also gets the peer's
-// own messages. It gets no transient messages.
+// own messages, or with Options.OwnHistory the earlier ones. It gets no transient messages.
 type Subscription struct {
 	host   *Host
 	log    *journal.Log // The log of the run in which the subscription started.
@@ -37,7 +37,7 @@ func (h *Host) resume(position string, options readers.Options) (*Subscription, 
 }
 
 func (h *Host) subscribe(options readers.Options) *Subscription {
-	options.Own = true
+	options.Own = !options.OwnHistory
 	options.Resumable = true
 	options.NoTransient = true
 	s := &Subscription{host: h, log: h.mesh.Log(), reader: readers.Open(h.mesh.Log(), h.local(), h.mesh.Self(), options)}
@@ -90,6 +90,9 @@ func (s *Subscription) Missed() uint64 { return s.reader.Losses().Missed }
 
 // Gaps returns how many times an unknown number of messages may have been lost.
 func (s *Subscription) Gaps() uint64 { return s.reader.Losses().Gaps }
+
+// hasHoles reports whether a read with an end, which it has reached, fails as `listen --until` does.
+func (s *Subscription) hasHoles() bool { return s.reader.Incomplete().IsFault() || s.Missed() > 0 }
 
 // Close ends the subscription.
 func (s *Subscription) Close() { s.host.subs.Remove(s.reader) }

@@ -91,7 +91,8 @@ type historyRead struct {
 	count   int
 }
 
-// History runs `listen --history --until now` at h, unless the previous one is still running.
+// History runs `listen --history --until now` at h, unless the previous one is still running. Every other
+// read at a machine is that of a Go program without Own, which must get the same.
 func (u *Users) History(h *Host) {
 	s := u.stations[h]
 	if !h.serves() || s.reading != nil {
@@ -99,7 +100,8 @@ func (u *Users) History(h *Host) {
 	}
 	r := &historyRead{host: h, station: s, record: s.record.ReadHistory()}
 	s.reading = r
-	r.sub = h.subscribe(readers.Options{Filters: salesFilters(), History: true, Until: h.local()})
+	s.reads++
+	r.sub = h.subscribe(readers.Options{Filters: salesFilters(), History: true, Until: h.local(), OwnHistory: s.reads%2 == 0})
 	r.sub.notify = r.poll
 	h.perform()
 }
@@ -112,8 +114,12 @@ func (r *historyRead) poll() {
 		r.count++
 		r.host.w.users.report(r.host, r.record.Get(label(m.Text)))
 	}
-	if r.sub.reader.Ended(r.sub.log) {
-		r.end()
+	if !r.sub.reader.Ended(r.sub.log) {
+		return
+	}
+	r.end()
+	if !r.sub.hasHoles() {
+		r.host.w.users.report(r.host, r.record.Succeed())
 	}
 }
 

@@ -132,6 +132,7 @@ func (l *listener) connect() {
 		h.w.violate("position", fmt.Sprintf("%s cannot resume: %v", l.name, err))
 		return
 	}
+	l.record.ReadAt(l.users.stations[h].record)
 	h.tell("has %s", l.name)
 	l.since = h.w.Now()
 	l.busy = false
@@ -148,6 +149,9 @@ func (l *listener) wake() {
 	}
 	if r.Losses().Gaps > l.losses.Gaps {
 		l.users.warn(l.home, l.name, string(r.Cause()))
+		if r.Cause() == journal.GapUnknown {
+			l.record.WarnUnknown(l.users.stations[l.home].record)
+		}
 	}
 	l.losses = r.Losses()
 	l.users.noteKnownLoss(l.home, l.name, l.losses.Known())

@@ -21,6 +21,7 @@ type station struct {
 	retired  bool
 	orders   []*purchase  // The messages with an id that are sent again after the next start.
 	reading  *historyRead // The read of history that is running, or nil.
+	reads    int          // The number of reads of history that have begun.
 
 	valueState journal.ValueState // What `get` was last told.
 }
@@ -57,6 +58,13 @@ func (h *Host) noteCrash() {
 	}
 }
 
+// notePowerCut is called when the machine h loses power, even if its peer does not run.
+func (h *Host) notePowerCut() {
+	if u := h.w.users; u != nil && u.stations[h] != nil {
+		u.stations[h].record.CutPower()
+	}
+}
+
 // Retired reports whether h has left the site permanently.
 func (u *Users) Retired(h *Host) bool { return u.stations[h] != nil && u.stations[h].retired }
 
@@ -83,6 +91,7 @@ func (u *Users) leaveTo(h, heir *Host) {
 	h.tell("has handed over to %s, and is retired", heir.Name)
 	u.Met.Note(armed.Retired, true)
 	u.stations[h].retired = true
+	u.stations[h].record.Retire()
 	h.Stop()
 	for i, l := range u.listeners {
 		if l.home == h {

@@ -85,7 +85,9 @@ func (p *Position) expireFloors() {
 }
 
 // mayPrecedeStart reports whether a message of o with the given date may be older than the first
-// start of r, although its date says otherwise. A floor may be missing, or lie before a backlog.
+// start of r, although r gets it. A floor may be missing, or lie before a backlog. Or the peer may
+// be unable to convert the start time in the position of r.
 func (r *Reader) mayPrecedeStart(o *Origin, published time.Duration) bool {
-	return o.restored && published <= 0 && r.loss.ClocksDisagreeOn(published) && r.loss.Mark(o.publisher) == 0
+	misdated := o.restored && published <= 0 && r.loss.ClocksDisagreeOn(published)
+	return (misdated || r.loss.PredatesUnplacedStart(published)) && r.loss.Mark(o.publisher) == 0
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/log/lack"
 	"hearsay/internal/core/wire"
 )
 
@@ -71,11 +72,18 @@ func (r *Replay) NoteRead(m *journal.Message) bool {
 // Count is the number of messages that the read has returned, without retained values.
 func (r *Replay) Count() int { return len(r.read) }
 
-// NoteEnd records the end of the read. The argument warned says whether the peer has called the result incomplete.
-func (r *Replay) NoteEnd(warned bool) {
+// NoteEnd records the end of the read. cause is why the peer has called the result incomplete, if it has. lost says
+// whether it has reported missed messages or a gap. A read whose only fault is lack.Expired succeeds, so that cause
+// excuses only the expired messages.
+func (r *Replay) NoteEnd(cause lack.Cause, lost bool) {
 	r.over = true
-	if !warned {
-		r.judgeWhole()
+	switch {
+	case cause == "":
+		r.judgeWhole(r.expected())
+	case cause == lack.Expired && !lost && len(r.host.links) > 0:
+		kept := r.expected()
+		maps.DeleteFunc(kept, func(x sentMessage, _ bool) bool { return !r.host.shouldKeep(r.host.w.message(x)) })
+		r.judgeWhole(kept)
 	}
 }
 
@@ -83,15 +91,15 @@ func (r *Replay) matches(m *Message) bool {
 	return len(r.asked.Filters) == 0 || slices.ContainsFunc(r.asked.Filters, func(f wire.Filter) bool { return m.topic != "" && f.Match(m.topic) })
 }
 
-// judgeWhole checks that a read which has ended without a warning is complete.
-func (r *Replay) judgeWhole() {
+// judgeWhole checks that a read which has ended without a warning has the expected messages.
+func (r *Replay) judgeWhole(expected holdings) {
 	h := r.host
 	w := h.w
 	if len(h.links) == 0 {
 		w.violateAt(h, nil, 0, "short", fmt.Sprintf("%v ends without a warning, although the peer is alone", r))
 		return
 	}
-	for _, x := range r.expected().inOrder() {
+	for _, x := range expected.inOrder() {
 		if m := w.message(x); m.event && r.matches(m) && r.covers(m) && w.armed.Note("short", true) && !r.read[x] {
 			r.violate(x, "short", "ends without a warning, and without %s")
 			return

@@ -65,6 +65,13 @@ func (t *topic) version(text string) int {
 	return 0
 }
 
+// CutPower records that the machine has lost power. A new folder may not have saved yet that it has
+// had all values. It then starts as a new one again, and must not serve what may be a part of them.
+func (m *Machine) CutPower() {
+	b := &m.table
+	b.wasComplete = b.wasComplete && m.oracle.now()-b.completeAt >= savedWithin
+}
+
 // Remove records that an operator has removed a machine, and so has chosen to do without its values.
 func (o *Oracle) Remove() {
 	for _, m := range o.machines {

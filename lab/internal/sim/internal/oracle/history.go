@@ -10,8 +10,9 @@ import (
 type History struct {
 	machine *Machine
 	beganAt time.Duration
-	sends   int      // The number of sends that had begun before the read.
-	before  *History // The previous read at the machine, or nil.
+	sends   int        // The number of sends that had begun before the read.
+	before  *History   // The previous read at the machine, or nil.
+	known   []*Machine // The machines that the peer was acquainted with when the read began, and its own.
 	got     map[*Message]bool
 	bytes   int // The total size of the messages in got.
 }
@@ -19,7 +20,9 @@ type History struct {
 // ReadHistory records that a read of history begins.
 func (m *Machine) ReadHistory() *History {
 	o := m.oracle
-	return &History{machine: m, beganAt: o.now(), sends: o.sends, before: m.history, got: map[*Message]bool{}}
+	o.acquaint()
+	known := slices.DeleteFunc(slices.Clone(o.machines), func(other *Machine) bool { return other != m && !m.acquainted[other] })
+	return &History{machine: m, beganAt: o.now(), sends: o.sends, before: m.history, known: known, got: map[*Message]bool{}}
 }
 
 // Crash records that the peer has ended without a clean stop.
@@ -60,9 +63,35 @@ func (h *History) hasMadeRoom() bool {
 	if h.before.bytes > h.machine.logBytes {
 		return true
 	}
-	mayBeFull := o.allBytes() > h.machine.logBytes/2 // The other half allows for the records' overhead.
 	isNew := func(m *Message) bool { return h.got[m] && !h.before.got[m] }
-	return mayBeFull && slices.ContainsFunc(o.events, isNew)
+	return h.machine.mayBeFull() && slices.ContainsFunc(o.events, isNew)
+}
+
+// mayBeFull reports whether the machine's log may have evicted messages. Half of the log allows for
+// the records' overhead.
+func (m *Machine) mayBeFull() bool { return m.oracle.allBytes() > m.logBytes/2 }
+
+// Succeed records that the read has ended with exit code 0. It must then have all events that the
+// machines which its peer knows had acknowledged before, whatever it has warned of. A machine that
+// is off or unreachable must have made the read fail.
+func (h *History) Succeed() *Breach {
+	o := h.machine.oracle
+	if slices.ContainsFunc(o.machines, (*Machine).mayBeFull) {
+		return nil
+	}
+	for _, m := range o.events {
+		if !m.acknowledged || h.got[m] || !slices.Contains(h.known, m.publisher) || m.publisher.retired {
+			continue
+		}
+		var margin time.Duration
+		if m.publisher != h.machine { // On its way, a message can come to seem newer than the read's end.
+			margin = wellBefore + o.transfer(o.urgentBytes(), m.acknowledgedAt)
+		}
+		if m.acknowledgedAt < h.beganAt-margin {
+			return &Breach{"short", fmt.Sprintf("a read of history at %s succeeds without %.40q", h.machine.name, m.text)}
+		}
+	}
+	return nil
 }
 
 // End records that the read has ended or timed out.

@@ -83,6 +83,10 @@ type Reader struct {
 	got     map[*Message]bool
 	last    map[run]*Message // The last message from each run of a publisher.
 
+	homes     []*Machine    // The machines at which it has subscribed.
+	inDoubt   bool          // A peer has told it that it cannot know when its position began.
+	doubtedAt time.Duration // When a peer last did so.
+
 	connectedAt time.Duration          // When it last subscribed again.
 	waits       budget.Waits[*Machine] // By publisher.
 }

@@ -51,6 +51,10 @@ type Machine struct {
 
 	hasAdmitted bool // The peer has ever admitted a member of the group.
 
+	// acquainted has the machines that this one has reached for long enough to learn all about them.
+	acquainted map[*Machine]bool
+	retired    bool // The machine has handed its data over, and left permanently.
+
 	table   table
 	history *History // The last read of history, unless the peer has crashed since.
 }
@@ -63,7 +67,7 @@ type period struct {
 
 // Machine records that a machine with an empty data folder is about to start.
 func (o *Oracle) Machine(name string, logBytes int) *Machine {
-	m := &Machine{oracle: o, name: name, logBytes: logBytes, groupFrom: math.MaxInt, table: o.newTable()}
+	m := &Machine{oracle: o, name: name, logBytes: logBytes, groupFrom: math.MaxInt, table: o.newTable(), acquainted: map[*Machine]bool{}}
 	o.machines = append(o.machines, m)
 	return m
 }
@@ -74,6 +78,7 @@ func (m *Machine) Set(state State) {
 	if state == m.state {
 		return
 	}
+	o.acquaint()
 	if state.Run != m.state.Run && m.state.Run > 0 {
 		o.restoredUntil = max(o.restoredUntil, m.since+stopsWithin)
 		o.restoredAt = o.now()
@@ -85,6 +90,23 @@ func (m *Machine) Set(state State) {
 	o.periods = append(o.periods, period{o.now(), o.leastRate()})
 	m.shareGroupStart()
 }
+
+// acquaint notes which machines have reached each other for the whole time limit.
+func (o *Oracle) acquaint() {
+	if _, passed := o.overdue(0, o.urgentBytes()); !passed {
+		return
+	}
+	for _, m := range o.machines {
+		for _, other := range o.machines {
+			if m.reaches(other) {
+				m.acquainted[other] = true
+			}
+		}
+	}
+}
+
+// Retire records that the machine has handed its data over, and never returns.
+func (m *Machine) Retire() { m.retired = true }
 
 // Admit records that the peer has admitted a member of the group. If it has heard of no start of the
 // group, it has written one.

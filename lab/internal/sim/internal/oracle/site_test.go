@@ -213,3 +213,47 @@ func TestANewPeerHasAllCommonValuesOrNone(t *testing.T) {
 	want(t, "some, alone", c.Answer(some, true), "")
 	want(t, "some", c.Answer(some, false), "partial")
 }
+
+func TestOnlyAPowerCutBeforeTheFirstSyncMakesATableNewAgain(t *testing.T) {
+	for after, rule := range map[time.Duration]string{savedWithin - 1: "", savedWithin: "unanswered"} {
+		s := newSite()
+		want(t, "the first answer", s.office.Answer(nil, false), "")
+		s.clock = after
+		s.office.CutPower()
+		s.office.Set(State{Run: 2, Running: true})
+		s.clock += time.Minute
+		want(t, after.String(), s.office.Refuse(), rule)
+	}
+}
+
+func TestAMovedReaderIsInDoubtOnlyIfItsMachinesHaveNotMet(t *testing.T) {
+	s := newSite()
+	s.sell(s.till, "sale").HadNeighbor = true
+	s.clock = time.Minute
+	newcomer := s.install("newcomer")
+	moved := func(from *Machine) *Reader {
+		r := s.Subscribe("reader", false, s.clock)
+		r.ReadAt(from)
+		r.ReadAt(s.office)
+		r.WarnUnknown(s.office)
+		return r
+	}
+	want(t, "from a known machine", moved(s.till).Get("sale", true), "old")
+	want(t, "not late", moved(newcomer).Get("sale", false), "old")
+	want(t, "late", moved(newcomer).Get("sale", true), "")
+}
+
+func TestAReadThatSucceedsHasTheEventsOfTheMachinesThatItsPeerKnows(t *testing.T) {
+	s := newSite()
+	s.sell(s.till, "sale")
+	s.clock = time.Second
+	want(t, "its own event", s.till.ReadHistory().Succeed(), "short")
+	s.clock = 2 * wellBefore
+	want(t, "before they are acquainted", s.office.ReadHistory().Succeed(), "")
+	s.clock = time.Minute
+	s.till.Set(State{Run: 1})
+	read := s.office.ReadHistory()
+	want(t, "while the till is off", read.Succeed(), "short")
+	want(t, "the event", read.Get("sale"), "")
+	want(t, "with the event", read.Succeed(), "")
+}

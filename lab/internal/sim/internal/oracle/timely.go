@@ -18,6 +18,9 @@ func (r *Reader) checkAge(m *Message, late bool) *Breach {
 	if late && m.sentAt < o.restoredUntil {
 		return nil
 	}
+	if r.inDoubt && (late || r.connectedAt > r.doubtedAt) { // A position does not keep the doubt.
+		return nil
+	}
 	if r.mayHaveBegunWithValue(m) {
 		return nil
 	}
@@ -26,6 +29,24 @@ func (r *Reader) checkAge(m *Message, late bool) *Breach {
 		return nil
 	}
 	return &Breach{"old", fmt.Sprintf("%s gets %.40q, which was acknowledged %v before it subscribed", r.name, m.text, age)}
+}
+
+// ReadAt records that the reader has subscribed at home.
+func (r *Reader) ReadAt(home *Machine) {
+	if !slices.Contains(r.homes, home) {
+		r.homes = append(r.homes, home)
+	}
+}
+
+// WarnUnknown records that home cannot tell what was published since the reader's position. That is
+// a doubt only if the position can come from a machine that home has never met. Only wall clocks
+// then say when the reader began, and if one of them is wrong, skipping would lose messages.
+func (r *Reader) WarnUnknown(home *Machine) {
+	r.oracle.acquaint()
+	if slices.ContainsFunc(r.homes, func(earlier *Machine) bool { return earlier != home && !home.acquainted[earlier] }) {
+		r.inDoubt = true
+		r.doubtedAt = r.oracle.now()
+	}
 }
 
 // mayHaveBegunWithValue reports whether an earlier value of the same run was in doubt. A position
