@@ -165,10 +165,14 @@ func (h *handoff) confirm(l *link) {
 	if n.declines || !h.mayConfirm(l) {
 		return
 	}
-	h.heard = max(h.heard, n.acknowledged())
+	acknowledged := n.acknowledged()
+	if h.hasOnlyPart(l) {
+		acknowledged = min(acknowledged, h.acknowledgedBySieves())
+	}
+	h.heard = max(h.heard, acknowledged)
 	copying := n.lacksHistory && l.since() > 0
 	if n.longRunning && !copying {
-		h.confirmed = max(h.confirmed, n.acknowledged())
+		h.confirmed = max(h.confirmed, acknowledged)
 	}
 }
 
