@@ -48,6 +48,8 @@ type Machine struct {
 	// groupFrom is the index of the first event of the earliest start of the group that the peer can
 	// have heard of. It is math.MaxInt if there is none.
 	groupFrom int
+	// groupNews describes the last time that another peer lowered groupFrom.
+	groupNews groupNews
 
 	hasAdmitted bool // The peer has ever admitted a member of the group.
 
@@ -67,7 +69,7 @@ type period struct {
 
 // Machine records that a machine with an empty data folder is about to start.
 func (o *Oracle) Machine(name string, logBytes int) *Machine {
-	m := &Machine{oracle: o, name: name, logBytes: logBytes, groupFrom: math.MaxInt, table: o.newTable(), acquainted: map[*Machine]bool{}}
+	m := &Machine{oracle: o, name: name, logBytes: logBytes, groupFrom: math.MaxInt, groupNews: groupNews{before: math.MaxInt}, table: o.newTable(), acquainted: map[*Machine]bool{}}
 	o.machines = append(o.machines, m)
 	return m
 }
@@ -79,6 +81,7 @@ func (m *Machine) Set(state State) {
 		return
 	}
 	o.acquaint()
+	o.dropGroupNewsInFlight()
 	if state.Run != m.state.Run && m.state.Run > 0 {
 		o.restoredUntil = max(o.restoredUntil, m.since+stopsWithin)
 		o.restoredAt = o.now()
@@ -88,7 +91,9 @@ func (m *Machine) Set(state State) {
 	}
 	m.state = state
 	o.periods = append(o.periods, period{o.now(), o.leastRate()})
-	m.shareGroupStart()
+	for _, each := range o.machines {
+		each.shareGroupStart()
+	}
 }
 
 // acquaint notes which machines have reached each other for the whole time limit.
@@ -107,28 +112,6 @@ func (o *Oracle) acquaint() {
 
 // Retire records that the machine has handed its data over, and never returns.
 func (m *Machine) Retire() { m.retired = true }
-
-// Admit records that the peer has admitted a member of the group. If it has heard of no start of the
-// group, it has written one.
-func (m *Machine) Admit() {
-	m.hasAdmitted = true
-	m.groupFrom = min(m.groupFrom, len(m.oracle.events))
-	m.shareGroupStart()
-}
-
-// shareGroupStart gives the earliest start among the peers that m can reach to all of them.
-func (m *Machine) shareGroupStart() {
-	for _, other := range m.oracle.machines {
-		if m.reaches(other) {
-			m.groupFrom = min(m.groupFrom, other.groupFrom)
-		}
-	}
-	for _, other := range m.oracle.machines {
-		if m.reaches(other) {
-			other.groupFrom = m.groupFrom
-		}
-	}
-}
 
 func (m *Machine) reaches(other *Machine) bool {
 	return m.state.Running && other.state.Running && m.state.Side == other.state.Side
