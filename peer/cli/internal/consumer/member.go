@@ -204,6 +204,6 @@ func (m *member) logWork(working bool) {
 	if working {
 		m.log.Info("working")
 	} else {
-		m.log.Info("standing by, since other members have the work")
+		m.log.Info("standing by, since other members have the work, or another peer has jobs that this one lacks; `readers` says which")
 	}
 }

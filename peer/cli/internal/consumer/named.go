@@ -63,7 +63,8 @@ func (c *Consumer) resumeByName(ctx context.Context) (*prelude, error) {
 	case err != nil:
 		return prelude, err
 	case whyNot != "":
-		c.cfg.Log.Warn("the reader starts anew, with the messages from now on: "+whyNot, "name", c.cfg.Name)
+		c.cfg.Log.Warn("the reader starts anew, with the messages from now on: "+whyNot, "name", c.cfg.Name,
+			"remedy", "to get earlier messages, run it once with --since or --history")
 		c.moveTo(prelude.feed.Start)
 	default:
 		c.cfg.Log.Info("the reader resumes from the stored progress of its name; --since now skips the backlog", "name", c.cfg.Name)
@@ -83,6 +84,9 @@ func (c *Consumer) storedProgress(ctx context.Context, peer *api.Client) (positi
 		return "", "the peer's status cannot be read: " + err.Error(), nil
 	}
 	record, whyNot, err := c.ownRecord(ctx, peer, self)
+	if err == nil && whyNot == "" && self.FolderID == "" && hasNamesake(ctx, peer, self.Name) {
+		return "", fmt.Sprintf("the stored progress may be from another machine named %q; give each peer its own --name, or --data", self.Name), nil
+	}
 	// The list of connected readers can take seconds at a young peer, so ask only if there may be one.
 	if err == nil && whyNot == "" && record.Open {
 		if isNameTaken(ctx, peer, c.cfg.Name, self.ID, record.Peer) {
@@ -114,6 +118,13 @@ func (c *Consumer) ownRecord(ctx context.Context, peer *api.Client, self peerIde
 		whyNot = fmt.Sprintf("the stored progress of this name is for the filters %q", record.Filters)
 	}
 	return record, whyNot, nil
+}
+
+// hasNamesake reports whether several running peers have the given name. If the peer cannot tell, none does.
+func hasNamesake(ctx context.Context, peer *api.Client, name string) bool {
+	list, err := peer.Members(ctx, 0)
+	namesakes := slices.DeleteFunc(list.Members, func(m node.Member) bool { return m.Name != name })
+	return err == nil && len(namesakes) > 1
 }
 
 func asSet(list []string) []string { return slices.Compact(slices.Sorted(slices.Values(list))) }

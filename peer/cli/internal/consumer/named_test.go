@@ -2,11 +2,13 @@ package consumer
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"io"
 	"log/slog"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -15,6 +17,7 @@ import (
 	"hearsay/internal/core/read/lag"
 	"hearsay/peer/api"
 	"hearsay/peer/cli/internal/bookmark"
+	"hearsay/peer/node"
 )
 
 // young is a peer that needs two seconds to load its values, and has none. Its feeds begin at "now".
@@ -68,6 +71,33 @@ func TestADataFolderTellsMachinesOfOneNameApart(t *testing.T) {
 	for folder, want := range map[string]bool{"1": true, "2": false, "": true} {
 		if got := self.hasWritten(&lag.Record{Peer: "pi", Folder: folder}); got != want {
 			t.Errorf("a record with the folder %q counts as this machine's: %v", folder, got)
+		}
+	}
+}
+
+// namesakeSite is a peer without a data folder, which has a reader's progress and lists the given members.
+type namesakeSite struct{ record, members string }
+
+func (p namesakeSite) RoundTrip(r *http.Request) (*http.Response, error) {
+	body := map[string]string{
+		"/status":  `{"id":"1","name":"pi"}`,
+		"/values":  `[{"id":"a","text":` + strconv.Quote(p.record) + `}]`,
+		"/members": `{"members":[` + p.members + "]}\n",
+	}[r.URL.Path]
+	return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader(body))}, nil
+}
+
+func TestBoardsOfOneNameWithoutFoldersShareNoProgress(t *testing.T) {
+	n, err := node.Start(node.Config{Listen: "127.0.0.1:0", NoMulticast: true, Log: slog.New(slog.DiscardHandler)})
+	must(t, err)
+	defer func() { _ = n.Close() }()
+	record, err := json.Marshal(lag.Record{Name: "print", Peer: "pi", Position: n.Subscribe().Position()})
+	must(t, err)
+	c := &Consumer{cfg: Config{Name: "print"}}
+	for members, resumes := range map[string]bool{`{"name":"pi"},{"name":"office"}`: true, `{"name":"pi"},{"name":"pi"}`: false} {
+		_, whyNot, err := c.storedProgress(t.Context(), api.NewClient("127.0.0.1:1").By(namesakeSite{string(record), members}))
+		if err != nil || (whyNot == "") != resumes {
+			t.Errorf("among %s, the reason to start anew is %q: %v", members, whyNot, err)
 		}
 	}
 }

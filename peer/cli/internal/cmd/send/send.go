@@ -292,7 +292,11 @@ func (through sender) warningIfAlone(client *api.Client, s *iostreams.Streams) s
 	wasUnconfirmed := false
 	check := func(unconfirmed bool) {
 		lapsed := unconfirmed && !wasUnconfirmed
-		warned := (first || lapsed) && alone.Warn(client, s, "no other peer of this site gets this until one links to it")
+		consequence := "no other peer of this site gets this until one links to it"
+		if unconfirmed {
+			consequence += ", and it is lost if the peer stops before that"
+		}
+		warned := (first || lapsed) && alone.Warn(client, s, consequence)
 		if lapsed && !warned {
 			s.Sayf("warning: no neighbor has confirmed this, so it is lost if the peer stops before one gets it; check the links with `%s status`", s.Program)
 		}
