@@ -333,3 +333,17 @@ func TestANodeWithAFolderIsListedUnlessItIsShortLivedOrUnlisted(t *testing.T) {
 		}
 	}
 }
+
+func TestAnOldCopyUnderAnotherNameLeavesTheOriginalMissing(t *testing.T) {
+	inBoards(t, func(_ *testing.T, b *boards) {
+		folder := newMachine(b.t)
+		b.stop(b.bootAndSettle(1, "till", folder))
+		image := folder.afterKill()
+		b.kill(b.bootAndSettle(1, "till", folder))
+		b.want("till missing")
+		b.boot(2, "second", image)
+		b.want("till missing")
+		b.boot(1, "till", folder)
+		b.want()
+	})
+}

@@ -25,7 +25,8 @@ import (
 // a topic, and neither replaces the other later.
 //
 // A peer that meets another run with its own folder ID has met a copy of the folder, and takes a
-// new ID.
+// new ID. So does one that finds its ID in a record with another name and a run that its folder has
+// not had: that machine may be cut off, with messages that nobody else has.
 //
 // A record that is not marked may belong to a machine that runs. So the peer makes a roll call
 // before it replaces such a record, unless the record has the peer's own address. A wrong decision
@@ -41,6 +42,8 @@ type identity struct {
 	// former lists the topics that this machine last wrote, at first according to its saved values. A
 	// record there may lack the folder ID, because releases up to 0.11.0 neither write nor preserve it.
 	former []string
+	// runs lists the runs of this machine's saved records.
+	runs []wire.ID
 }
 
 // move is the plan for writing this peer's record.
@@ -73,6 +76,7 @@ func (r *Roster) identify(now time.Time) {
 		isFromOldRelease := saved.ID == 0 && m.FolderID == "" && d.byTopic[r.topic] == nil && r.hasWritten(m)
 		if m.FolderID == r.own.FolderID || isFromOldRelease {
 			r.identity.former = append(r.identity.former, m.Topic)
+			r.identity.runs = append(r.identity.runs, m.Run)
 		}
 	}
 }
@@ -121,14 +125,22 @@ func (r *Roster) hasMet(run wire.ID) bool {
 	return run != r.peer.ID && (r.seen[run] != "" || r.neighbors.isLinked(run))
 }
 
+// isCopy reports whether m is from another machine that runs on a copy of this folder.
+func (r *Roster) isCopy(m *Machine) bool {
+	if m.FolderID != r.own.FolderID || m.Run == r.peer.ID {
+		return false
+	}
+	isUnknownRun := m.Name != r.peer.Name && !slices.Contains(r.identity.runs, m.Run)
+	return isUnknownRun || r.hasMet(m.Run)
+}
+
 // planMove decides where this peer's record belongs, and which values it replaces.
 func (r *Roster) planMove(now time.Time) (plan move) {
 	if r.own.FolderID == "" {
 		return move{topic: r.topic}
 	}
 	d := r.directory(now)
-	isCopy := func(m *Machine) bool { return m.FolderID == r.own.FolderID && r.hasMet(m.Run) }
-	if slices.ContainsFunc(d.machines, isCopy) {
+	if slices.ContainsFunc(d.machines, r.isCopy) {
 		r.takeNewID(r.peer.Log.Instant(now))
 	}
 	plan.topic = namesakeTopic(r.peer.Name, r.own.FolderID)
