@@ -67,7 +67,9 @@ func namesakeRecordsOpen(t *testing.T, writer, reader build) {
 }
 
 // aMarkedMachineIsRenamed has a peer of the release mark the record of today's peer, which drops the folder's ID.
-func aMarkedMachineIsRenamed(t *testing.T, old, current build) { renameAfterKill(t, old, current, current) }
+func aMarkedMachineIsRenamed(t *testing.T, old, current build) {
+	renameAfterKill(t, old, current, current)
+}
 
 // aRenamedFolderOpens starts today's peer under a new name, with a folder in which the release has listed the old name.
 func aRenamedFolderOpens(t *testing.T, old, current build) { renameAfterKill(t, old, old, current) }

@@ -17,9 +17,9 @@ import (
 	"slices"
 	"time"
 
+	core "hearsay/internal/core/mesh"
 	"hearsay/internal/hook"
 	"hearsay/internal/role"
-	"hearsay/internal/core/mesh"
 	"hearsay/lab/internal/fleet"
 	"hearsay/lab/internal/fleet/base"
 	"hearsay/peer/cli"
@@ -33,7 +33,7 @@ const (
 	// startsAtOnce is how many peers start at one time.
 	startsAtOnce = 8
 	// endWithin is how long a peer may take to end by itself: the handover of a last copy, its goodbye, and its last traces.
-	endWithin = mesh.LingerFor + 4*time.Second
+	endWithin = core.LingerFor + 4*time.Second
 )
 
 type Fleet struct {
