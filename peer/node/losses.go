@@ -58,7 +58,7 @@ func (c *lossCounts) addTo(status *Status) {
 	status.Warnings = append(status.Warnings, Warning{
 		Cause:  "reader-gave-up",
 		Text:   fmt.Sprintf("readers at this peer have discarded messages (%d since its start), the last one after the error %.200q", m.GivenUp, last.cause),
-		Remedy: "fix the reader, which `hearsay readers` lists if it has a name, and replay its dead letters",
+		Remedy: "fix the reader, which `hearsay readers` lists if it has a name, and replay its dead letters, or repeat the requests, which get none",
 	})
 }
 

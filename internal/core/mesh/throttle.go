@@ -16,6 +16,12 @@ const (
 	slowItself               = 1
 	slowBehind               = 2
 
+	// noteSlowing tells the slow machine itself. Its Count is 1 if only transient messages are slowed down.
+	noteSlowing wire.NoteKind = "slowing"
+	// slowingEvery is how often noteSlowing is repeated, and slowingFor how long one remains valid.
+	slowingEvery = 2 * time.Second
+	slowingFor   = throttledAfter * recoveryShare
+
 	// throttledAfter is how much backpressure must add up before it is reported. A burst on a fast
 	// network causes much less.
 	throttledAfter = 5 * time.Second
@@ -38,11 +44,16 @@ type Throttle struct {
 
 // throttleWatch adds up the backpressure at this peer.
 type throttleWatch struct {
-	cause    Throttle      // the cause of the latest backpressure
+	cause    Throttle      // the cause of most of the recent backpressure
+	lead     time.Duration // how much longer that cause has applied than others, up to throttledAfter
 	level    time.Duration // from 0 to throttledAfter
 	at       time.Time     // when level was updated
 	held     bool          // there was backpressure at that time
 	reported bool          // level has reached throttledAfter, and has not returned to 0
+	toldAt   time.Time     // when the last noteSlowing was sent
+
+	own      Throttle  // what a neighbor's last noteSlowing said about this peer
+	ownUntil time.Time // when that note expires
 }
 
 // throttleLink holds the last noteSlow that was received on a link, and the last one that was sent.
@@ -53,10 +64,14 @@ type throttleLink struct {
 
 // Throttle returns the cause of the backpressure that has been slowing publishers down for some seconds.
 func (m *Mesh) Throttle() Throttle {
-	if !m.throttle.reported {
-		return Throttle{}
+	w := &m.throttle
+	switch {
+	case w.reported:
+		return w.cause
+	case m.Log().Now().Before(w.ownUntil):
+		return w.own
 	}
-	return m.throttle.cause
+	return Throttle{}
 }
 
 // tendThrottle runs in each turn, after the broadcast has updated its backpressure.
@@ -71,26 +86,69 @@ func (m *Mesh) tendThrottle() {
 		return
 	}
 	from := m.noteLink(conn)
-	w.advance(m.Log().Now(), from != nil)
+	now := m.Log().Now()
+	heldFor := w.advance(now, from != nil)
 	if from == nil {
 		return
 	}
-	w.cause = m.slowMachine(from, lags)
+	cause := m.slowMachine(from, lags)
+	cause.Transient = transient
+	w.weigh(cause, heldFor)
+	if cause != w.cause {
+		return
+	}
 	if w.level >= throttledAfter/2 { // early enough for the name to arrive before the neighbors report
 		m.shareThrottle(from)
 	}
-	w.cause.Transient = transient
+	isNeighbor := lags && !m.overlay.IsLeaf()
+	if w.reported && isNeighbor && from.ready && now.Sub(w.toldAt) >= slowingEvery {
+		w.toldAt = now
+		note := wire.Note{Kind: noteSlowing}
+		if transient {
+			note.Count = 1
+		}
+		m.sendNotes(from.conn, []wire.Note{note})
+	}
 }
 
-func (w *throttleWatch) advance(now time.Time, held bool) {
+// advance returns how long there has been backpressure since the last call.
+func (w *throttleWatch) advance(now time.Time, held bool) (heldFor time.Duration) {
 	step := min(now.Sub(w.at), maxThrottleStep)
-	if !w.held {
+	if w.held {
+		heldFor = step
+	} else {
 		step = -step / recoveryShare
 	}
 	w.level = min(max(w.level+step, 0), throttledAfter)
+	w.lead = min(w.lead, w.level)
 	w.reported = w.level == throttledAfter || w.reported && w.level > 0
 	w.at = now
 	w.held = held
+	return heldFor
+}
+
+// weigh changes the cause only when another one has applied for longer. Otherwise a fast machine
+// that lags for a moment would be named in place of the slow one.
+func (w *throttleWatch) weigh(cause Throttle, heldFor time.Duration) {
+	switch {
+	case cause == w.cause:
+		w.lead += heldFor
+	case w.lead > heldFor && !w.cause.Behind: // A name is always better than a direction.
+		w.lead -= heldFor
+	default:
+		w.cause = cause
+		w.lead = 0
+	}
+}
+
+// takeSlowing handles a noteSlowing, and reports whether the note was one.
+func (m *Mesh) takeSlowing(note wire.Note) bool {
+	if note.Kind != noteSlowing {
+		return false
+	}
+	m.throttle.own = Throttle{Machine: m.cfg.Name, Transient: note.Count == 1}
+	m.throttle.ownUntil = m.Log().Now().Add(slowingFor)
+	return true
 }
 
 // slowMachine returns the cause of the backpressure from a link. lags is true if that link itself has the backlog.

@@ -95,3 +95,30 @@ func TestBackpressureThatComesAndGoesIsReportedOnlyIfItDominates(t *testing.T) {
 		l.wantThrottle("with pauses of "+pause.String(), want)
 	}
 }
+
+func TestTheSlowMachineNamesItself(t *testing.T) {
+	l, slow := throttledLAN(t, false)
+	l.run(8 * time.Second)
+	if got := slow.Status(l.now).Throttle; got != (Throttle{Machine: slow.cfg.Name}) {
+		t.Errorf("it reports %+v", got)
+	}
+	l.stall(slow, false)
+	l.run(12 * time.Second)
+	if got := slow.Status(l.now).Throttle; got != (Throttle{}) {
+		t.Errorf("12 s after the end, it reports %+v", got)
+	}
+}
+
+func TestAMomentsLagDoesNotChangeWhoIsNamed(t *testing.T) {
+	panel, fast := Throttle{Machine: "panel"}, Throttle{Machine: "fast"}
+	var w throttleWatch
+	for range 3 {
+		w.weigh(panel, time.Second)
+	}
+	if w.weigh(fast, time.Second); w.cause != panel {
+		t.Errorf("after one second, the cause is %+v", w.cause)
+	}
+	if w.weigh(fast, time.Second); w.cause != fast {
+		t.Errorf("after as long as the first cause had led, it is %+v", w.cause)
+	}
+}
