@@ -179,9 +179,6 @@ func (n *Node) makeReaders(now time.Time) {
 		presence:   presenceState{state: presence.New(sh.Mesh.TransientSelf(), cfg.Name, now)},
 	}
 	n.services.groups = n.services.newGroups(cfg)
-	if cfg.Watch == nil { // A watcher is shown every message.
-		sh.Mesh.ReadBy(&n.reading.subscriptions, n.services.groups)
-	}
 	n.shortfalls = &shortfalls{shell: sh, monitor: n.monitor, saves: n.Saves(), visitor: cfg.visitor()}
 	n.lags = &lags{shell: sh, reading: n.reading, services: n.services, shortLived: cfg.ShortLived}
 	n.waits = &waits{roster: n.roster, shell: sh, sender: n.sender, links: n.links, folder: n.folder, monitor: n.monitor, sendOnly: cfg.SendOnly}

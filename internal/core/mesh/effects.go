@@ -36,8 +36,6 @@ type Announced struct {
 // Effects returns what is to be done since the last call.
 func (m *Mesh) Effects() *Effects {
 	m.tendValues()
-	m.tendSieve()
-	m.shareLine()
 	m.out.Broadcast = m.tree.Effects()
 	if m.lane.tree != nil {
 		m.lane.addEffects(m.Log().Now(), m.out.Broadcast)

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"hearsay/internal/core/member/gauge"
-	"hearsay/internal/core/plumtree"
 	"hearsay/internal/core/wire"
 )
 
@@ -16,44 +15,19 @@ import (
 // arrives, the verdict is gauge.Unknown.
 const noteLine wire.NoteKind = "line"
 
-// These are the flags in the Subject of a noteLine with the verdict gauge.Narrow.
-const (
-	lineIsSure = 1 << iota // see gauge.Reading
-	lineIsFull             // the sender has found its own line saturated, and is a leaf
-)
-
 // Measure records a bandwidth sample: a read from conn that began and ended in the middle of a frame. The read returned the
 // given number of bytes, after blocking for the time waited.
 func (m *Mesh) Measure(now time.Time, conn wire.Conn, bytes int, waited time.Duration) {
 	if m.noteLink(conn) == nil {
 		return
 	}
-	before := m.gauge.At
 	changed := m.gauge.Add(now, bytes, waited)
 	if m.gauge.Verdict == gauge.Narrow {
 		m.overlay.Narrow(m.gauge.At)
 	}
-	if changed {
-		m.shareLine()
-	}
-	if m.gauge.Verdict == gauge.Narrow && m.gauge.At != before && m.lane.link(conn).inside {
-		m.onStrain(now)
-	}
-}
-
-// shareLine tells the neighbors of a change of our line.
-func (m *Mesh) shareLine() {
-	note := wire.Note{Kind: noteLine, Count: uint64(m.gauge.Verdict)}
-	if m.gauge.Sure {
-		note.Subject |= lineIsSure
-	}
-	if m.gauge.Verdict == gauge.Narrow && m.overlay.IsLeaf() {
-		note.Subject |= lineIsFull
-	}
-	if note.Count == m.toldLine.Count && note.Subject == m.toldLine.Subject {
+	if !changed {
 		return
 	}
-	m.toldLine = note
 	for _, l := range m.noteLinks {
 		m.sendLineVerdict(l)
 		m.describe(l)
@@ -66,7 +40,7 @@ func (m *Mesh) Line() gauge.Reading { return m.gauge.Reading }
 // sendLineVerdict tells a neighbor whether our network connection is fast or slow, if we have measured that.
 func (m *Mesh) sendLineVerdict(l *noteLink) {
 	if m.gauge.Verdict != gauge.Unknown && l.introduced {
-		m.sendNotes(l.conn, []wire.Note{m.toldLine})
+		m.sendNotes(l.conn, []wire.Note{{Kind: noteLine, Count: uint64(m.gauge.Verdict)}})
 	}
 }
 
@@ -79,15 +53,5 @@ func (m *Mesh) takeLine(l *noteLink, note wire.Note) bool {
 	l.line = gauge.Verdict(min(note.Count, uint64(gauge.Narrow)))
 	m.overlay.NeighborIsNarrow(l.conn, l.line == gauge.Narrow)
 	m.describe(l)
-	now := m.Log().Now()
-	line := plumtree.Line{
-		Narrow: l.line == gauge.Narrow,
-		Sure:   note.Subject&lineIsSure != 0,
-		Full:   note.Subject&lineIsFull != 0,
-		RTT:    m.overlay.LeastRTT(l.conn),
-	}
-	m.overlay.NeighborIsLeaf(now, l.conn, line.Full)
-	m.lane.setLine(l.conn, line)
-	m.pump(now)
 	return true
 }

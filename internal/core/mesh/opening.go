@@ -36,7 +36,7 @@ func (m *Mesh) refuse(now time.Time, conn wire.Conn) {
 
 // canNote returns the note with this peer's capability flags.
 func (m *Mesh) canNote() wire.Note {
-	note := wire.Note{Kind: wire.NoteCan, Count: wire.CanAll | wire.CanSieve}
+	note := wire.Note{Kind: wire.NoteCan, Count: wire.CanAll}
 	if m.cfg.ShortLived {
 		note.Count |= wire.CanOnlyVisit
 	}

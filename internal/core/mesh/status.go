@@ -26,7 +26,6 @@ type Status struct {
 	IsRoot    bool
 	State     lack.State
 	Line      gauge.Reading
-	Sieved    bool // the neighbors send only the transient messages that the readers want
 	Throttle  Throttle
 }
 
@@ -58,7 +57,6 @@ func (m *Mesh) Status(now time.Time) Status {
 	}
 	if m.lane.tree != nil {
 		s.Transient = m.lane.tree.Stats()
-		s.Sieved = m.lane.tree.Sieved()
 	}
 	account := m.Account()
 	s.State = account.State

@@ -159,15 +159,12 @@ func (a *announcer) endOverdueStreams() {
 		return
 	}
 	for _, l := range a.links {
-		if !l.ready || l.full || a.push.eager(l) || l.served.on() {
+		if !l.ready || l.full || a.push.eager(l) {
 			continue
 		}
 		var marks []wire.Mark
 		for _, o := range overdue {
 			v := l.view(o)
-			if a.push.sieve.hides(l, &o.Origin) {
-				continue
-			}
 			if a.prepareMark(l, o, false) || !v.fresh() && max(v.told, v.sent) >= o.Upto {
 				v.told = max(v.told, o.Upto)
 				marks = append(marks, a.mark(l, &o.Origin, o.Upto))
@@ -234,10 +231,7 @@ func (l *link) isUnconfirmed(o *origin) bool {
 }
 
 // tellAll sends on l all our high-water marks that the neighbor does not know yet.
-func (a *announcer) tellAll(l *link) {
-	a.push.sieve.tell(l)
-	a.tell(l, true)
-}
+func (a *announcer) tellAll(l *link) { a.tell(l, true) }
 
 func (a *announcer) tell(l *link, all bool) {
 	if l.sender || planted.On(planted.NoMarks) && l.ready || planted.On(planted.NoCatchUp) && all {
@@ -263,15 +257,6 @@ func (a *announcer) tell(l *link, all bool) {
 func (a *announcer) prepareMark(l *link, o *origin, all bool) bool {
 	v := l.view(o)
 	if v.told >= o.Upto || !all && v.sent >= o.Upto && !a.mayWithhold(l) {
-		return false
-	}
-	if !all && l.served.on() {
-		return false
-	}
-	if l.needsPassed(&o.Origin) && all {
-		a.tellPast(l, &o.Origin)
-	}
-	if l.needsPassed(&o.Origin) && o.Passed == o.Upto || a.push.sieve.hides(l, &o.Origin) {
 		return false
 	}
 	_, last := a.log.At(o.Last)

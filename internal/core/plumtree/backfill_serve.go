@@ -98,8 +98,7 @@ func (b *backfill) appendOld(slice []byte, l *link, chunk *journal.Chunk, e *jou
 	if o == nil || *wants == 0 || e.Seq < *wants {
 		return slice
 	}
-	sifted := e.Seq <= o.Passed || l.served.on() && e.Published < l.since()
-	if b.expired(e.Published) || sifted {
+	if b.expired(e.Published) {
 		b.sendUpTo(l, wire.AppendGap, o, e.Seq, e.Published)
 		*wants = 0
 		return slice

@@ -69,9 +69,6 @@
 //
 // Is a peer about to lose messages? A link whose cursor is a sixteenth of the log behind slows all publishers down (flow.go).
 //
-// Do transient messages fill a narrow line? Its links then get a small acknowledged window (window.go). Once the peer relays for no
-// neighbor, it gets only the messages that its readers want (sieve.go, sieve_serve.go).
-//
 // # Frames
 //
 // Package wire defines the frames' format, and has an example of their order. A MARK is an origin and a sequence number.
@@ -97,8 +94,7 @@
 // # Invariants
 //
 //   - A reader gets each message once, and those of an origin in order. A link is pushed them in order, too.
-//   - Only a message moves a mark, or a stub that we have asked for. A neighbor's claim never does.
-//     So a lying neighbor that sends no messages causes only delay,
+//   - Only a message moves a mark, never a neighbor's claim. So a lying neighbor that sends no messages causes only delay,
 //     as long as another neighbor retains the real ones. If a forged message arrives first, the real one counts as a
 //     duplicate. peer/README.md has the details.
 //   - Every message that an eager link has yet to push is at or after the link's cursor. The exceptions are a cursor that is

@@ -78,7 +78,7 @@ func (f *flow) measure(l *link) {
 	if l.flow.lags {
 		most /= 2 // Hysteresis: otherwise the link would lag again immediately.
 	}
-	l.flow.lags = f.push.backlog(l) > most && !f.push.sheds(l)
+	l.flow.lags = f.push.backlog(l) > most
 }
 
 // advance sends HOLD on each eager link whose hop count has changed. HOLD says that a peer on our

@@ -165,14 +165,10 @@ func (h *handoff) confirm(l *link) {
 	if n.declines || !h.mayConfirm(l) {
 		return
 	}
-	acknowledged := n.acknowledged()
-	if h.hasOnlyPart(l) {
-		acknowledged = min(acknowledged, h.acknowledgedBySieves())
-	}
-	h.heard = max(h.heard, acknowledged)
+	h.heard = max(h.heard, n.acknowledged())
 	copying := n.lacksHistory && l.since() > 0
 	if n.longRunning && !copying {
-		h.confirmed = max(h.confirmed, acknowledged)
+		h.confirmed = max(h.confirmed, n.acknowledged())
 	}
 }
 

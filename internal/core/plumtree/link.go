@@ -42,9 +42,6 @@ type link struct {
 	handoff  handoffLink
 	word     wordLink
 	fork     forkLink
-	sieve    sieveLink
-	served   servedLink
-	window   windowLink
 }
 
 // view records which messages of one origin (publisher) a neighbor has, and what it knows about ours.
@@ -66,7 +63,6 @@ type view struct {
 	push     pushView
 	repair   repairView
 	backfill backfillView
-	sieve    *sieveView // nil unless one end of the link has had a narrow line
 }
 
 // inbound is the state for decoding a neighbor's frames.
@@ -143,7 +139,7 @@ func (l *link) after(o *origin) uint64 {
 
 // expects reports whether the neighbor has sent the ORIGIN and CLOCK frames that f depends on.
 func (in *inbound) expects(f *wire.Frame) bool {
-	unnamed := func(m wire.Mark) bool { return in.isUnnamed(m.Number) }
+	unnamed := func(m wire.Mark) bool { return m.Number >= len(in.names) || in.names[m.Number].name == "" }
 	switch f.Verb {
 	case wire.VerbMsg:
 		return in.clocked && !unnamed(wire.Mark{Number: f.Msg.Number})
@@ -153,11 +149,6 @@ func (in *inbound) expects(f *wire.Frame) bool {
 		return !slices.ContainsFunc(f.Marks, unnamed)
 	}
 	return true
-}
-
-// isUnnamed reports whether no ORIGIN frame has assigned the number.
-func (in *inbound) isUnnamed(number int) bool {
-	return number >= len(in.names) || in.names[number].name == ""
 }
 
 // takeTime converts the TIME of a GAP, FLOOR, SKIP or OLD to our clock.

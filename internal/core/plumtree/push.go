@@ -29,10 +29,8 @@ import (
 //     are only announced (speculative.go).
 //   - A link gets 64 KiB in each turn of the event loop. While its send queue is full, its cursor does not move.
 //   - When we are about to stop, every link is pushed everything.
-//   - Transient messages for a narrow line have further rules (sieve_serve.go).
 type push struct {
 	*shared
-	sieve  *sieve
 	parent *link // nil if we are the root, or have no link
 	toAll  bool  // lazy links get messages too
 }
@@ -93,7 +91,7 @@ func (p *push) eager(l *link) bool {
 
 // open reports whether l gets messages now.
 func (p *push) open(l *link) bool {
-	return l.ready && !l.sender && (l.push.grafted || p.toAll && !l.served.on() || p.eager(l))
+	return l.ready && !l.sender && (l.push.grafted || p.toAll || p.eager(l))
 }
 
 // brings reports whether the last message of o will be pushed on l without a further request from the neighbor.
@@ -200,7 +198,6 @@ func (p *push) onPrune(l *link) {
 // even if we have sent more, because the neighbor may have dropped messages.
 func (p *push) onGraftMark(l *link, o *origin, seq uint64) {
 	v := l.view(o)
-	p.unsift(l)
 	p.openWindow(l, o, seq)
 	opening := l.push.graftedAt == unknown && p.now-l.transit.linkedAt < crossingFor
 	if opening && l == p.parent && !l.push.child {
@@ -237,9 +234,6 @@ func (p *push) deadline(l *link) instant {
 	if c.rewind {
 		return c.rewindAt
 	}
-	if l.window.stalled {
-		return never
-	}
 	_, next := p.log.Next(&c.at)
 	if next == nil {
 		return never
@@ -259,15 +253,10 @@ func (p *push) advance(l *link) {
 	if c.rewind && p.now >= c.rewindAt && !p.sendPage(l) {
 		p.rewind(l)
 	}
-	switch {
-	case c.rewind:
-		return
-	case l.isNarrow():
-		p.sendNarrow(l)
-	default:
+	if !c.rewind {
 		p.sendSlice(l)
+		p.flush(l)
 	}
-	p.flush(l)
 }
 
 // sendSlice sends the next messages in the log that the neighbor on l lacks, up to sliceBytes.
@@ -339,7 +328,7 @@ func (p *push) reachEnd(c *pushLink) {
 func (p *push) offer(l *link, chunk *journal.Chunk, e *journal.Entry) (cost int) {
 	o := p.log.Of(e)
 	v := &l.views[e.Slot]
-	if !p.isDue(l, o, e) {
+	if o == nil || e.Seq <= v.sent || l.skips(e) {
 		return skipCost
 	}
 	spent := v.push.spent
@@ -347,11 +336,14 @@ func (p *push) offer(l *link, chunk *journal.Chunk, e *journal.Entry) (cost int)
 		p.withhold(l, o, e.Seq)
 		return skipCost
 	}
-	if e.Seq != v.sent+1 && !p.leadUpTo(l, o, e) {
+	if v.fresh() && e.Seq > 1 {
+		p.sendUpTo(l, wire.AppendSkip, o, e.Seq-1, p.dateBefore(o, e))
+	} else if e.Seq != v.sent+1 && !p.tellHole(l, o, e, v.sent+1) {
+		l.push.passed = true // the message's predecessor is elsewhere in the log, and must be sent first
 		v.push.spent = spent // a message that is not sent must not use up the send window
 		return skipCost
 	}
-	if e.Flags&journal.Detour != 0 && v.told < e.Seq && !l.served.on() {
+	if e.Flags&journal.Detour != 0 && v.told < e.Seq {
 		v.told = o.Upto
 		p.sendIHave(l, o, o.Upto)
 	}
@@ -364,32 +356,6 @@ func (p *push) offer(l *link, chunk *journal.Chunk, e *journal.Entry) (cost int)
 	p.sendMessage(l, o, chunk, e)
 	p.stats.Relayed++
 	return len(chunk.Frame(e))
-}
-
-// isDue reports whether we push log entry e on l. o is the entry's origin, or nil if that is forgotten.
-func (p *push) isDue(l *link, o *journal.Origin, e *journal.Entry) bool {
-	if o == nil || e.Seq <= l.views[e.Slot].sent || l.skips(e) {
-		return false
-	}
-	return e.Seq > o.Passed && !p.sieve.hides(l, o)
-}
-
-// leadUpTo tells the neighbor on l why it does not get the messages between its last one and e, if there are any. It returns
-// false if one of them is elsewhere in the log, and must be sent first.
-func (p *push) leadUpTo(l *link, o *journal.Origin, e *journal.Entry) bool {
-	v := &l.views[e.Slot]
-	if !v.fresh() && l.needsPassed(o) {
-		p.tellPast(l, o)
-		p.sendUpTo(l, wire.AppendGap, o, o.Passed, e.Before)
-		v.sent = o.Passed
-	}
-	if v.fresh() && e.Seq > 1 {
-		p.sendUpTo(l, wire.AppendSkip, o, e.Seq-1, p.dateBefore(o, e))
-	} else if e.Seq != v.sent+1 && !p.tellHole(l, o, e, v.sent+1) {
-		l.push.passed = true
-		return false
-	}
-	return true
 }
 
 // rewind moves the cursor of l back to the earliest log entry that the neighbor lacks.

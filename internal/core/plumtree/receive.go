@@ -32,9 +32,7 @@ func (t *Tree) Receive(now time.Time, conn wire.Conn, f *wire.Frame, at time.Tim
 	}
 	switch f.Verb {
 	case wire.VerbOrigin:
-		if !l.sieve.capable || !t.takeSieveNote(l, f) {
-			t.onOrigin(l, f.Control.(*wire.Named))
-		}
+		t.onOrigin(l, f.Control.(*wire.Named))
 	case wire.VerbClock:
 		l.onClock(f.Time, min(t.at(at), t.now))
 	case wire.VerbMsg:
@@ -110,9 +108,6 @@ func (t *Tree) onIHave(l *link, marks []wire.Mark) {
 		}
 		if t.forged(o, m.Seq, nil) {
 			continue
-		}
-		if m.Seq > o.Upto {
-			t.sieve.onAhead(l, o)
 		}
 		t.backfill.onIHave(l, o, m.Seq)
 		t.repair.onIHave(l, o, m.Seq)
@@ -201,7 +196,6 @@ type arrival struct {
 	moved       time.Duration // how far we moved published forward from the neighbor's timestamp
 	unannounced bool          // the neighbor pushed the message without announcing it first
 	old         bool          // the message arrived by backfill
-	pass        pass          // zero unless the message is a stub (sieve.go)
 	span        wire.Context  // the span of this hop in the message's trace; zero if the trace is not recorded
 }
 
@@ -224,8 +218,8 @@ func (a *arrival) before(o *origin) instant {
 }
 
 // jumps reports whether accepting the message would skip sequence numbers of o, as message 7 does if our high-water mark is
-// 5. Our first message of o never counts as a jump. Nor does a stub for several messages, which must adjoin our mark.
-func (a *arrival) jumps(o *origin) bool { return o.Upto > 0 && a.Seq-1 > o.Upto && a.pass.count <= 1 }
+// 5. Our first message of o never counts as a jump.
+func (a *arrival) jumps(o *origin) bool { return o.Upto > 0 && a.Seq-1 > o.Upto }
 
 // onMsg handles a MSG frame. It runs for every message at every peer, so in the usual case it allocates nothing.
 func (t *Tree) onMsg(l *link, m *wire.Msg, at instant) {
@@ -237,14 +231,10 @@ func (t *Tree) onMsg(l *link, m *wire.Msg, at instant) {
 		l.in.oldBefore = t.date(l, o, m.Seq-1, l.in.oldBefore)
 	}
 	l.in.old = false
-	if l.sieve.next.count > 0 {
-		a.pass = l.sieve.next
-		l.sieve.next = pass{}
-	}
 	if m.Context.Sampled && !a.precedesStart() { // see traceHistory
 		a.span = m.Context.Child(t.spans)
 	}
-	if o.Own && (a.pass.count > 0 || t.forged(o, m.Seq, m)) { // a stub differs from our message, but is no forgery
+	if o.Own && t.forged(o, m.Seq, m) {
 		return
 	}
 	v := l.view(o)
@@ -254,13 +244,7 @@ func (t *Tree) onMsg(l *link, m *wire.Msg, at instant) {
 	}
 	t.repair.onMessage(o, &a)
 	v.learn(m.Seq)
-	if t.sieve.readers != nil && m.Seq > o.Upto {
-		t.sieve.onAhead(l, o)
-	}
 	switch {
-	case a.pass.count > 0 && m.Seq <= o.Upto:
-	case a.pass.count > 0 && !t.sieve.takes(o, &a):
-		t.repair.onDropped(o)
 	case a.old:
 		taken := t.backfill.takes(o, &a)
 		if taken {
@@ -297,11 +281,7 @@ func (t *Tree) accept(o *origin, a *arrival) {
 		t.repair.onGivenUp(a.link, o)
 		t.log.Abandon(&o.Origin, a.Seq-1)
 	}
-	if a.pass.count > 0 {
-		t.sieve.markStub(o, a, &e)
-	} else {
-		e.Flags |= t.count(o, a)
-	}
+	e.Flags |= t.count(o, a)
 	t.noteLateness(o, a, &e)
 	t.dateAsCounted(o, a, &e)
 	if planted.On(planted.DropMessage) && t.rng.IntN(1000) == 0 {

@@ -90,13 +90,7 @@ func (r *repair) givesUp(l *link, o *origin) bool {
 	if r.anyView(o, disputes) {
 		return waited >= claimPatience
 	}
-	if v.lacksBySieve(said.upto) { // That says nothing of other peers, which may only be late.
-		return waited >= staleAfter
-	}
-	agrees := func(other *view) bool {
-		k := &other.repair.lack
-		return other != v && k.gone && k.upto > o.Upto && !other.lacksBySieve(k.upto)
-	}
+	agrees := func(other *view) bool { return other != v && other.repair.lack.gone && other.repair.lack.upto > o.Upto }
 	waitedBefore := r.policy().holesMayFill && said.upto <= v.repair.believed
 	stale := r.transient && r.now-said.published >= staleAfter
 	return waited >= gapPatience || waitedBefore || stale || r.anyView(o, agrees)

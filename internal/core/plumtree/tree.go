@@ -45,9 +45,6 @@ type Tree struct {
 	handoff  handoff
 	word     word
 	fork     fork
-	sieve    sieve
-
-	strained bool // see TakeStrain
 
 	// All messages of a batch come with the same times, so those are converted once.
 	advancedTo time.Time // what Advance got last
@@ -75,8 +72,7 @@ func New(cfg Config, rng *rand.Rand) *Tree {
 		arrived:    cfg.Started,
 	}
 	s := &t.shared
-	t.push = push{shared: s, sieve: &t.sieve}
-	t.sieve = sieve{shared: s, push: &t.push, bypassedAt: unknown}
+	t.push = push{shared: s}
 	t.repair = repair{shared: s, push: &t.push, congestedAt: unknown, announce: announcer{shared: s, push: &t.push, due: never, confirmAt: never, delay: ihaveDelayMin}}
 	t.backfill = backfill{shared: s, repair: &t.repair, due: never, linkedAt: unknown, pausedAt: never}
 	t.flow = flow{shared: s, push: &t.push}
@@ -214,7 +210,7 @@ func (t *Tree) Eager(conn wire.Conn) bool {
 func (t *Tree) Deadline() time.Time {
 	d := min(t.repair.deadline(), t.backfill.due, t.sweepAt)
 	for _, l := range t.links {
-		d = min(d, t.push.deadline(l), t.backfill.serveAt(l), t.handoff.pingAt(l), t.word.askAt(l), t.push.stubsAt(l))
+		d = min(d, t.push.deadline(l), t.backfill.serveAt(l), t.handoff.pingAt(l), t.word.askAt(l))
 	}
 	return t.when(d)
 }
@@ -224,7 +220,6 @@ func (t *Tree) Deadline() time.Time {
 // next call. The frame bytes that it refers to remain valid forever.
 func (t *Tree) Effects() *Effects {
 	t.mend(t.log.Holed())
-	t.sieve.advance()
 	t.repair.advance()
 	t.backfill.advance()
 	t.sweep()
@@ -234,9 +229,6 @@ func (t *Tree) Effects() *Effects {
 			t.fork.compare(l)
 		}
 		t.push.advance(l)
-		if l.isNarrow() {
-			t.push.tendNarrow(l)
-		}
 		t.backfill.serve(l)
 		t.flow.measure(l)
 	}

@@ -15,7 +15,6 @@ const (
 	canGauge                 // the note "line"
 	canCompare               // the note "compare"
 	canTakeEarly             // the note "early"
-	CanSieve                 // the notes within the lane by which a narrow line gets only what its readers want
 
 	// CanAll has the flags that a peer requires of its neighbors.
 	CanAll = canRounds | canLanes | canTell | canHold | canGauge | canCompare | canTakeEarly

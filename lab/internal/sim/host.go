@@ -232,7 +232,6 @@ func (h *Host) Start() {
 	h.judge.NoteStart(judge.Start{Name: h.Name, Origin: h.origin, ClockError: h.clockError, HasRoster: h.keepsRoster()}, peerAnswers{h})
 	w.Ledger.copyRun(h)
 	h.mesh = mesh.New(c, h.local(), rng)
-	h.mesh.ReadBy(hostReaders{h})
 	if h.needsRoomForGroup() {
 		h.mesh.Log().ValueTable().SetLimits(leastBytes, 0)
 	}

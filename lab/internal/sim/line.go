@@ -21,8 +21,7 @@ type line struct {
 	rate    quantity.Bytes // Bytes per second, or zero for no limit.
 	quantum int            // The number of bytes that a pipe sends in one turn.
 	traffic Traffic
-	carried quantity.Bytes // All bytes that have crossed the line.
-	turns   []*pipe        // The waiting pipes. The first one is sending.
+	turns   []*pipe // The waiting pipes. The first one is sending.
 }
 
 // Narrow limits the host's bandwidth to rate bytes per second in each direction. Zero removes the limit.
@@ -82,7 +81,6 @@ func (l *line) join(w *World, p *pipe) {
 func (l *line) transmit(w *World) {
 	p := l.turns[0]
 	size := p.due(w, l.quantum)
-	l.carried += quantity.Bytes(size)
 	var takes time.Duration
 	if l.rate > 0 {
 		takes = time.Duration(size) * time.Second / time.Duration(l.rate)

@@ -76,10 +76,6 @@ func (w *walker) tryAdvance(r *Reader, o *Origin, e *Entry) bool {
 	if e.Seq <= m.seq || o.Own && !r.Own && !r.lacksOwnHistory(o) || m.stopped {
 		return false
 	}
-	if e.stub {
-		w.passStub(r, o, e)
-		return false
-	}
 	if m.marked && e.Seq == m.seq+1 && e.Flags&Expired == 0 && !r.bounds.hasEnd {
 		m.seq = e.Seq // the usual case, to which none of the rules below applies
 		return true

@@ -41,10 +41,6 @@ const (
 	// wideBytes is how many bytes must arrive in consecutive fast batches before the verdict is Wide. After a lost packet,
 	// TCP delivers all later data at once. At 2 Mbit/s that burst can exceed 128 KiB.
 	wideBytes = 512 << 10
-	// sureAfter is how many slow batches in a row make a verdict of Narrow sure, if each follows within sureWithin. At
-	// 2 Mbit/s they take 0.4 s. A busy processor causes single slow batches at most.
-	sureAfter  = 8
-	sureWithin = 2 * time.Second
 	// leastWait is the wait that is assumed for a read that returned immediately.
 	leastWait = time.Microsecond
 )
@@ -60,7 +56,6 @@ type Reading struct {
 	Verdict Verdict
 	Rate    int64     // in bytes a second, on one link
 	At      time.Time // zero if the verdict is Unknown
-	Sure    bool      // the verdict is Narrow, and a long series of measurements has supported it
 }
 
 // Gauge collects the samples of all links of a peer. The zero value has no samples.
@@ -69,11 +64,10 @@ type Gauge struct {
 
 	rates     [batch]int64
 	count     int // count is the number of samples in rates.
-	slow      int // slow counts the slow batches in a row.
 	fastBytes int // fastBytes counts the bytes sampled since the last slow batch, up to wideBytes.
 }
 
-// Add records a sample, and reports whether the verdict has changed, or has become sure.
+// Add records a sample, and reports whether the verdict has changed.
 func (g *Gauge) Add(now time.Time, bytes int, waited time.Duration) (changed bool) {
 	g.rates[g.count] = int64(bytes) * int64(time.Second) / int64(max(waited, leastWait))
 	g.fastBytes = min(g.fastBytes+bytes, wideBytes)
@@ -82,20 +76,13 @@ func (g *Gauge) Add(now time.Time, bytes int, waited time.Duration) (changed boo
 	}
 	g.count = 0
 	slices.Sort(g.rates[:])
-	before := g.Reading
+	before := g.Verdict
 	switch rate := g.rates[batch-1-outliers]; {
 	case rate < wideRate:
 		g.fastBytes = 0
-		if now.Sub(g.At) > sureWithin {
-			g.slow = 0
-		}
-		g.slow++
-		g.Reading = Reading{Narrow, rate, now, g.Sure || g.slow >= sureAfter}
+		g.Reading = Reading{Narrow, rate, now}
 	case g.fastBytes == wideBytes:
-		g.slow = 0
-		g.Reading = Reading{Wide, rate, now, false}
-	default:
-		g.slow = 0
+		g.Reading = Reading{Wide, rate, now}
 	}
-	return g.Verdict != before.Verdict || g.Sure != before.Sure
+	return g.Verdict != before
 }

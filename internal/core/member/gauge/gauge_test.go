@@ -61,36 +61,7 @@ func TestAReadingHasTheRateAndItsTime(t *testing.T) {
 	for i := range int64(batch) {
 		g.Add(time.Unix(i, 0), 1500, 6*time.Millisecond)
 	}
-	if want := (Reading{Narrow, 250_000, time.Unix(batch-1, 0), false}); g.Reading != want {
+	if want := (Reading{Narrow, 250_000, time.Unix(batch-1, 0)}); g.Reading != want {
 		t.Errorf("got %+v, want %+v", g.Reading, want)
-	}
-}
-
-func TestOnlyALongSeriesOfSlowReadsIsSure(t *testing.T) {
-	slow := func(batches int) reads { return reads{batches * batch, packet, 6 * time.Millisecond} }
-	quick := reads{batch, packet, 0}
-	for name, c := range map[string]struct {
-		reads []reads
-		pause time.Duration // between two reads
-		want  bool
-	}{
-		"a short series":            {[]reads{slow(sureAfter - 1)}, 0, false},
-		"a long series":             {[]reads{slow(sureAfter)}, 0, true},
-		"a fast batch interrupts":   {[]reads{slow(sureAfter - 1), quick, slow(sureAfter - 1)}, 0, false},
-		"slow batches now and then": {[]reads{slow(3 * sureAfter)}, time.Second, false},
-		"a fast batch follows":      {[]reads{slow(sureAfter), quick, slow(1)}, 0, true},
-		"the line widens":           {[]reads{slow(sureAfter), flood, slow(1)}, 0, false},
-	} {
-		var g Gauge
-		now := time.Unix(1, 0)
-		for _, r := range c.reads {
-			for range r.count {
-				now = now.Add(c.pause)
-				g.Add(now, r.bytes, r.waited)
-			}
-		}
-		if g.Sure != c.want {
-			t.Errorf("%s: the reading is %+v", name, g.Reading)
-		}
 	}
 }

@@ -25,10 +25,8 @@ type backlog struct {
 	unanswered []uint64      // the nonces of the periodic pings that have no pong yet, oldest first
 	found      bool          // the link had a backlog when the last periodic ping was sent
 	narrow     bool          // the neighbor has reported that it measured low bandwidth (a narrow line)
-	leaf       bool          // the neighbor has reported that its own line is saturated
 	lastRTT    time.Duration // zero until measured
 	leastRTT   time.Duration
-	distance   int // the hops in the neighbor's last beacon of our root
 }
 
 // Took is called when bytes arrive on a connection. It reports whether the connection had a backlog when the last ping was
@@ -64,7 +62,4 @@ func (b *backlog) beacons() uint64 {
 
 // isSlowed reports whether the link's round-trip time has grown. It is called when the next ping is due, so any unanswered ping
 // counts as slow.
-func (b *backlog) isSlowed() bool { return len(b.unanswered) > 0 || b.isSlowedLately() }
-
-// isSlowedLately reports whether the link's last round trip took longer than usual.
-func (b *backlog) isSlowedLately() bool { return b.lastRTT-b.leastRTT >= slowedMin }
+func (b *backlog) isSlowed() bool { return len(b.unanswered) > 0 || b.lastRTT-b.leastRTT >= slowedMin }

@@ -180,34 +180,3 @@ func TestABeaconGoesBackToANeighborThatIsFartherFromTheRoot(t *testing.T) {
 	p.beacon(p.links[1], 3, 1)
 	p.wantHops("it is as near as we are", 1, 1)
 }
-
-// strain reports transient messages that wait for the line, for a second.
-func (p *pinged) strain(neighbors ...neighbor) (ours bool) {
-	p.o.Strained(p.now)
-	p.listen()
-	p.seconds(1, neighbors...)
-	ours = p.o.Strained(p.now)
-	p.listen()
-	return ours
-}
-
-func TestAStrainedPeerBecomesALeafOnlyIfAllItsLinksAreSlowed(t *testing.T) {
-	p := newPinged(t)
-	if p.strain(slowed, slowed, quick) {
-		t.Error("a neighbor's line counts as its own")
-	}
-	p.wantHops("one link is quick", 0, 0, 0)
-	p = newPinged(t)
-	if !p.strain(slowed, slowed, slowed) {
-		t.Error("its own line counts as a neighbor's")
-	}
-	p.wantHops("all links are slowed", 0, leafHops, leafHops)
-}
-
-func TestARootThatIsALeafGivesItsPlaceToANeighborThatIsNone(t *testing.T) {
-	p := newPinged(t)
-	p.strain(slowed, slowed, slowed)
-	p.o.NeighborIsLeaf(p.now, p.links[0], true)
-	p.listen()
-	p.wantHops("its first choice is a leaf too", leafHops, 0, leafHops)
-}

@@ -247,7 +247,6 @@ func (o *Overlay) onRoot(c *conn, f *wire.Root) {
 		o.counts.limit("beacons")
 		return
 	}
-	o.noteDistance(c, f)
 	if f.ID == o.cfg.ID {
 		// Our own beacon comes round. If its number is above ours, somebody has invented it, and we overtake it.
 		r.own = max(r.own, f.Seq)
@@ -324,7 +323,6 @@ func (r *root) head(o *Overlay) {
 		if slices.ContainsFunc(o.conns, func(c *conn) bool { return c.id == was && c.state == up }) {
 			r.way = was
 		}
-		r.way = r.deputy(o, r.way)
 	}
 	if r.way != was {
 		o.effect(Effect{Action: Toward, Conn: r.way})

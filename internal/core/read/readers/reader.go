@@ -71,8 +71,6 @@ type Reader struct {
 	room  *room // room is nil unless the reader is in a Set.
 	share int   // share is how much of the room the reader used at its last Fill.
 
-	changes *uint64 // changes counts the changes of filters in the reader's Set. It is nil without one.
-
 	// The event loop and the program share these fields, under the reader's lock.
 	queue       []journal.Message
 	spare       []journal.Message // spare is the memory of the last batch while the program waits for messages.
@@ -249,12 +247,7 @@ func (r *Reader) Incomplete() lack.Cause { return r.cursor.Incomplete() }
 func (r *Reader) Absent() lack.Absent { return r.cursor.Absent() }
 
 // Refilter adds and removes topic filters of a reader with Options.Feed. Only the event loop may call it.
-func (r *Reader) Refilter(add, remove []wire.Filter) {
-	r.cursor.Refilter(add, remove)
-	if r.changes != nil {
-		*r.changes++
-	}
-}
+func (r *Reader) Refilter(add, remove []wire.Filter) { r.cursor.Refilter(add, remove) }
 
 // BeginWith calls journal.Log.BeginWith. Only the event loop may call it.
 func (r *Reader) BeginWith(log *journal.Log, current []journal.Message) {

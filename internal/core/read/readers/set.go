@@ -33,7 +33,6 @@ type Set[Owner comparable] struct {
 	router    journal.Router
 	room      room
 	seen      values.SeenPool
-	changes   uint64    // See Changes.
 	sparing   bool      // The last Turn has skipped the idle readers.
 	postponed bool      // A visit to all readers waits for the end of SpareFor.
 	fillsAll  bool      // The next Turn must fill all readers.
@@ -55,8 +54,6 @@ func (s *Set[Owner]) Add(r *Reader, owner Owner) {
 	s.owners = append(s.owners, owner)
 	s.router.Add(&r.cursor)
 	r.room = &s.room
-	r.changes = &s.changes
-	s.changes++
 	r.cursor.Seen().Join(&s.seen)
 	s.Follow(r)
 }
@@ -85,8 +82,6 @@ func (s *Set[Owner]) Remove(r *Reader) {
 	s.router.Remove(&r.cursor)
 	s.room.used -= r.share
 	r.room = nil
-	r.changes = nil
-	s.changes++
 	r.share = 0
 	r.cursor.Seen().Leave()
 }

@@ -25,7 +25,7 @@ var tooRare = map[planted.Bug]bool{
 	planted.TrustSmallLogs: true, planted.IgnoreProgress: true, planted.IgnoreFullLine: true, planted.JoinOtherStarts: true,
 	planted.IgnoreRoster: true, planted.JoinDroppedMarks: true, planted.ForgetAbsent: true,
 	planted.AwaitBriefly: true, planted.TrustPartialTable: true, planted.SkipAfterKey: true, planted.DoubtAllDates: true,
-	planted.AwaitAnyWorker: true, planted.SiftWanted: true,
+	planted.AwaitAnyWorker: true,
 }
 
 // foundAt are seeds that find the bugs which the first few do not. A landing begins each search there. After a change of the

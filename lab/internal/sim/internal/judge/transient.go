@@ -22,11 +22,10 @@ type chatter struct {
 }
 
 type chat struct {
-	at    time.Duration
-	ttl   time.Duration
-	topic string
-	text  string
-	kept  bool // The message sets a value, so a reader may skip it in favor of a later value.
+	at   time.Duration
+	ttl  time.Duration
+	text string
+	kept bool // The message sets a value, so a reader may skip it in favor of a later value.
 }
 
 // NoteTransientPublished records a transient message of size bytes that the peer has just published. Its outbox
@@ -38,7 +37,7 @@ func (h *Host) NoteTransientPublished(origin wire.Origin, m *outbox.Post, accept
 		c = &chatter{host: h, run: h.run, origin: origin}
 		w.transient.chatters = append(w.transient.chatters, c)
 	}
-	c.messages = append(c.messages, chat{accepted, m.TTL, m.Topic, string(m.Text), m.Keep})
+	c.messages = append(c.messages, chat{accepted, m.TTL, string(m.Text), m.Keep})
 	w.transient.chatBytes += size + keptBeside
 }
 
