@@ -78,9 +78,8 @@ type Consumer struct {
 	taken   uint64        // the number of the current feed's messages that were handled or skipped
 	standBy time.Duration // after the next join, how long this member leaves the work to other members
 
-	piped   *piped // the same object as reporter if the reports wait for a pipe; otherwise nil
-	printed lastPrinted
-	early   earlyMessages
+	piped *piped // the same object as reporter if the reports wait for a pipe; otherwise nil
+	early earlyMessages
 
 	// The peer reports lost messages in fields of the next message that it delivers. If the
 	// consumer skips that message, these fields carry the report over to the next message that the

@@ -28,7 +28,7 @@
 //	complete.go     detects an incomplete read, and decides whether it fails
 //	report.go       reports progress to the peer
 //	named.go        resumes from the progress that the mesh stores for --name; prelude.go covers the lookup
-//	piped.go        holds reports and acknowledgements back until the lines have left a pipe
+//	piped.go        holds reports back until the lines have left a pipe
 //	standin.go      a placeholder feed that keeps a busy consumer listed as connected
 //	member.go       --consumer-group: acknowledges messages; the mesh stores the position and attempt counts
 //	handover.go     decides when a member leaves a failed message to another member

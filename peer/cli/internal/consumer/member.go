@@ -50,10 +50,8 @@ type member struct {
 	err       error // the error of a failed request, which ends the feed
 	others    int   // how many other members could take over, as of the last failure
 
-	ended         context.Context // canceled when the membership has ended; its cause wraps errNoMember
-	end           context.CancelCauseFunc
-	beforeLeaving func() // sends the acknowledgements that wait for a pipe; may be nil
-
+	ended context.Context // canceled when the membership has ended; its cause wraps errNoMember
+	end   context.CancelCauseFunc
 	ahead chan feedLine // the lines that readAhead has buffered; nil if readAhead was not called
 }
 
@@ -145,24 +143,17 @@ func (m *member) ready() bool {
 }
 
 // next waits for the next line of the stream. If ctx ends during the wait, next closes the stream,
-// which leaves the consumer group. That is safe, because the caller has committed all messages
+// which leaves the consumer group. That is safe, because the caller has acknowledged all messages
 // before it waits.
 func (m *member) next(ctx context.Context) (api.Line, error) {
 	if !m.ready() {
-		defer context.AfterFunc(ctx, m.leave)()
+		defer context.AfterFunc(ctx, m.feed.Close)()
 	}
 	if m.ahead == nil {
 		return m.feed.Next()
 	}
 	line := <-m.ahead
 	return line.Line, line.err
-}
-
-func (m *member) leave() {
-	if m.beforeLeaving != nil {
-		m.beforeLeaving()
-	}
-	m.feed.Close()
 }
 
 // attempt counts one attempt at the current message, and returns the total across all members.

@@ -78,7 +78,7 @@ func (c *Consumer) handle(ctx context.Context, m *api.Message) (outcome, error) 
 	if m.Transient && c.cfg.NoTransient {
 		return skipped, nil
 	}
-	if c.early.isRepeat(m) || c.printed.isRepeat(m) {
+	if c.early.isRepeat(m) {
 		return skipped, nil
 	}
 	if c.isSkippedByID(m) {
@@ -115,7 +115,6 @@ func (c *Consumer) handle(ctx context.Context, m *api.Message) (outcome, error) 
 	}
 	c.warnOfParts(m)
 	c.cfg.Format(&c.lines, m)
-	c.printed.add(m)
 	return handled, nil
 }
 

@@ -1,31 +1,26 @@
 package consumer
 
 import (
-	"cmp"
 	"context"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"hearsay/internal/core/read/group"
-	"hearsay/peer/api"
 	"hearsay/peer/cli/internal/bookmark"
 )
 
 // piped is the progress of a reader that prints to a pipe, and whose next run resumes from what the
-// mesh stores: a group's member, or a reader with --name and without --resume. It passes the
+// mesh stores: a reader with --name and without --resume. It passes the
 // progress on in the background, as the lines leave the pipe, so printing never waits for that.
 type piped struct {
 	pipe    *bookmark.Pipe
-	member  *member // nil outside a consumer group
-	window  uint64  // how many messages the member may leave unacknowledged
 	due     chan struct{}
 	stop    context.CancelFunc
 	done    chan struct{}
 	failure atomic.Pointer[error] // the error of inner that has ended the reports
 
 	// leave waits for the pipe, and sends the last report. It fails if lines stay unread. After a
-	// signal, it waits only while the pipe is being read. Any goroutine may call it.
+	// signal, it waits only while the pipe is being read.
 	leave func() error
 
 	// Only the run goroutine accesses these fields.
@@ -39,7 +34,7 @@ func (c *Consumer) holdReports(ctx context.Context) {
 	if pipe == nil || pipe.Path() != "" {
 		return
 	}
-	p := &piped{pipe: pipe, inner: c.reporter, member: c.member, due: make(chan struct{}, 1), done: make(chan struct{})}
+	p := &piped{pipe: pipe, inner: c.reporter, due: make(chan struct{}, 1), done: make(chan struct{})}
 	p.reported.Messages = pipe.Counted()
 	running, stop := context.WithCancel(context.WithoutCancel(ctx))
 	p.stop = stop
@@ -49,20 +44,14 @@ func (c *Consumer) holdReports(ctx context.Context) {
 		<-p.done
 		return err
 	})
-	if c.member != nil {
-		c.printed.limit = cmp.Or(c.cfg.Group.Window, group.DefaultWindow)
-		c.printed.expectRepeats()
-		p.window = uint64(c.printed.limit)
-		c.member.beforeLeaving = func() { _ = p.leave() } // leavePipe returns the error.
-	}
 	c.piped = p
 	c.reporter = p
 	go p.run(running)
 }
 
 // leavePipe reports all progress before a connection is given up. That must not be left to the next
-// connection: it would store its start as a named reader's progress, and a member would take on
-// more work. The error says why lines stay unread.
+// connection: it would store its start as a named reader's progress.
+// The error says why lines stay unread.
 func (c *Consumer) leavePipe() error {
 	if c.piped == nil {
 		return nil
@@ -97,8 +86,6 @@ func (p *piped) close() {
 
 func (p *piped) run(ctx context.Context) {
 	defer close(p.done)
-	heartbeats := time.NewTicker(signEvery)
-	defer heartbeats.Stop()
 	var check <-chan time.Time
 	var pause time.Duration
 	for stopped := false; !stopped; {
@@ -106,8 +93,6 @@ func (p *piped) run(ctx context.Context) {
 		case <-p.due:
 			pause = 0
 		case <-check:
-		case <-heartbeats.C:
-			p.keepAlive(ctx)
 		case <-ctx.Done():
 			stopped = true
 		}
@@ -134,43 +119,3 @@ func (p *piped) report(read bookmark.Progress) error {
 	p.reported = read
 	return p.inner.committed(read.At)
 }
-
-// keepAlive keeps the messages with a member whose lines wait for a slow program. A member that can
-// take no more sends no heartbeat, so the group reassigns its work if the pipe is not read.
-func (p *piped) keepAlive(ctx context.Context) {
-	unread := p.pipe.Counted() - p.reported.Messages
-	if p.member != nil && unread > 0 && unread < p.window && !p.pipe.Blocked() {
-		_ = p.member.feed.Handled(ctx, 0, "") // The feed ends if the membership has.
-	}
-}
-
-// printedID identifies a line. The expiry of a value has the value's ID.
-type printedID struct {
-	id    string
-	empty bool
-}
-
-// lastPrinted remembers what a member has printed to its pipe, for a window's worth of messages.
-// Those that were in the pipe when the membership ended come again, and must not be printed twice.
-// The zero value remembers nothing.
-type lastPrinted struct {
-	limit  int
-	recent []printedID // oldest first
-	again  map[printedID]bool
-}
-
-func (l *lastPrinted) add(m *api.Message) {
-	if l.limit > 0 {
-		l.recent = append(l.recent[max(0, len(l.recent)+1-l.limit):], printedID{m.ID, m.Text == ""})
-	}
-}
-
-// expectRepeats is called before each membership.
-func (l *lastPrinted) expectRepeats() {
-	l.again = make(map[printedID]bool, len(l.recent))
-	for _, id := range l.recent {
-		l.again[id] = true
-	}
-}
-
-func (l *lastPrinted) isRepeat(m *api.Message) bool { return l.again[printedID{m.ID, m.Text == ""}] }

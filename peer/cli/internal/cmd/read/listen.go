@@ -149,7 +149,7 @@ func (c *ListenCmd) Run(k *kong.Context, s *iostreams.Streams) error {
 	done := make(chan error, 1)
 	go func() {
 		err := r.Run(ctx)
-		if err != nil && pipe == nil && (iostreams.IsBrokenPipe(err) || errors.Is(context.Cause(ctx), errOutputClosed)) {
+		if err != nil && (iostreams.IsBrokenPipe(err) || errors.Is(context.Cause(ctx), errOutputClosed)) {
 			c.warnOfClosedPipe(log)
 		}
 		done <- c.outcome(ctx, interrupted, r, err)
@@ -286,7 +286,7 @@ func (c *ListenCmd) newConsumer(drained context.Context, s *iostreams.Streams, l
 		}
 		out = io.Discard
 	}
-	piped := c.keepsProgress() && bookmark.IsPipe(out)
+	piped := c.followsPipe() && bookmark.IsPipe(out)
 	if piped {
 		out = io.Discard
 	}

@@ -8,7 +8,6 @@ import (
 	"os"
 
 	"hearsay/internal/core/read/group"
-	"hearsay/peer/cli/internal/bookmark"
 	"hearsay/peer/cli/internal/cmdflag"
 	"hearsay/peer/node"
 )
@@ -44,11 +43,6 @@ func (c *ListenCmd) warnOfPipe(out io.Writer, log *slog.Logger) {
 	if !ok || c.ConsumerGroup == nil || c.Exec != nil {
 		return
 	}
-	if bookmark.IsPipe(out) {
-		log.Warn("standard output is a pipe, and a message is acknowledged once it is read from there; if the program behind the pipe dies, " +
-			"the group loses what it has read and not handled; run that program with --exec")
-		return
-	}
 	if info, err := file.Stat(); err == nil && info.Mode()&os.ModeNamedPipe != 0 {
 		log.Warn("standard output is a pipe, and a message is acknowledged once it is written there; if the program behind the pipe dies, " +
 			"the group loses all that it has not handled; run that program with --exec")
@@ -56,8 +50,8 @@ func (c *ListenCmd) warnOfPipe(out io.Writer, log *slog.Logger) {
 }
 
 // warnOfClosedPipe warns if a consumer group member that prints its messages stops because its
-// output was closed, where the system cannot tell what was unread. Those messages are lost, because
-// they were already acknowledged.
+// output pipe was closed. The messages that were still in the pipe are lost, because they were
+// already acknowledged.
 func (c *ListenCmd) warnOfClosedPipe(log *slog.Logger) {
 	if c.ConsumerGroup != nil && c.Exec == nil {
 		log.Warn("the pipe of standard output has closed, so this member stops; the messages in the pipe were acknowledged, " +

@@ -15,9 +15,10 @@ import (
 	"hearsay/peer/cli/internal/iostreams"
 )
 
-// keepsProgress reports whether the next run can resume from this one's progress.
-func (c *ListenCmd) keepsProgress() bool {
-	return c.Resume != "" || c.Name != "" || c.ConsumerGroup != nil
+// followsPipe reports whether the progress waits until the lines have left a pipe. A member's does
+// not: unread lines would fill its window, and the group would take a busy program for a stuck one.
+func (c *ListenCmd) followsPipe() bool {
+	return c.ConsumerGroup == nil && (c.Resume != "" || c.Name != "")
 }
 
 // waitWithPipe waits until the reader has ended and the pipe of standard output is empty or closed.

@@ -113,35 +113,17 @@ func TestASignalWaitsOnlyOnceForAFullPipe(t *testing.T) {
 	}
 }
 
-func TestAMemberAcknowledgesOnlyLinesThatHaveLeftThePipe(t *testing.T) {
+func TestUnreadLinesDoNotFillTheWindowOfAMember(t *testing.T) {
 	t.Parallel()
 	sh := shellWithOrders(t, 50)
-	member := []string{"listen", "order/#", "--history", "--consumer-group", "billing"}
-	j, reading := listenIntoPipe(t, sh, orderLines(0, 10)+"ann", member...)
-	clitest.Must(t, reading.Close())
-	j.Wait()
-	j, _ = listenIntoPipe(t, sh, orderLines(10, 20), member...)
-	j.End(syscall.SIGTERM)
-	sh.Start(append(member, "--window", "1", "--count", "10")...).WantOutput(orderLines(20, 30))
-	sh.Start(append(member, "--count", "20")...).WantOutput(orderLines(30, 50))
-}
-
-func TestAMemberPrintsNoLineTwiceAfterItsPeerHasRestarted(t *testing.T) {
-	t.Parallel()
-	sh := clitest.NewShell(t)
-	data := []string{"--data", t.TempDir()}
-	peer := sh.StartPeer("ann", data...)
-	sh.SendJobs("a\nb\nc\n")
-	j, reading := listenIntoPipe(t, sh, "ann [jobs]: a\n", "listen", "jobs", "--history", "--consumer-group", "billing", "--count", "4")
-	clitest.Until(t, clitest.Patience, "two lines wait in the pipe", func() bool {
+	member := []string{"listen", "order/#", "--history", "--consumer-group", "billing", "--window", "5"}
+	j, reading := listenIntoPipe(t, sh, orderLines(0, 1), append(member, "--count", "30")...)
+	clitest.Until(t, clitest.Patience, "more lines than the window wait in the pipe", func() bool {
 		unread, _, _ := pipe.Unread(reading)
-		return unread == 2*len("ann [jobs]: b\n")
+		return unread == len(orderLines(1, 30))
 	})
-	peer.End(syscall.SIGTERM)
-	j.WaitFor("no stream from the peer")
-	sh.StartPeer("ann", data...)
-	sh.SendJobs("d\n")
-	if rest, err := io.ReadAll(reading); err != nil || string(rest) != "ann [jobs]: b\nann [jobs]: c\nann [jobs]: d\n" {
-		t.Errorf("the pipe goes on with %q, %v", rest, err)
+	if code := j.Wait(); code != exit.OK {
+		t.Errorf("it exits with %d: %s", code, j.Errs.String())
 	}
+	sh.Start(append(member, "--count", "20")...).WantOutput(orderLines(30, 50))
 }

@@ -175,6 +175,21 @@ func TestOnlyAMemberThatPrintsToAPipeIsWarned(t *testing.T) {
 	}
 }
 
+func TestAMemberSaysThatItsPipeHasClosed(t *testing.T) {
+	t.Parallel()
+	sh := clitest.NewShell(t)
+	sh.StartPeer("ann")
+	out, in, err := os.Pipe()
+	clitest.Must(t, err)
+	member := sh.Prepare("listen", "jobs", "--consumer-group", "billing")
+	member.Cmd.Stdout = in
+	member.Start().WaitFor("msg=listening")
+	clitest.Must(t, in.Close())
+	clitest.Must(t, out.Close())
+	member.WantOutput("")
+	member.WaitFor("has closed, so this member stops; the messages in the pipe were acknowledged")
+}
+
 func TestASkipThatIsPendingNamesTheMessageThatFails(t *testing.T) {
 	t.Parallel()
 	sh := clitest.NewShell(t)
