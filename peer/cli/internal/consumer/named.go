@@ -20,6 +20,8 @@ const (
 	// lock of a resume file. That may be its own last run, whose end the peer has not noticed yet.
 	namesakeWithin = 2 * time.Second
 	namesakeEvery  = 100 * time.Millisecond
+	// explainAfter is how long a reader waits for its stored progress before it says so.
+	explainAfter = time.Second
 )
 
 // peerIdentity is the part of a peer's status that says which peer it is.
@@ -99,7 +101,13 @@ func (c *Consumer) storedProgress(ctx context.Context, peer *api.Client) (positi
 
 // ownRecord returns the record of the reader's name, or why the reader must not resume from it.
 func (c *Consumer) ownRecord(ctx context.Context, peer *api.Client, self peerIdentity) (record lag.Record, whyNot string, err error) {
+	// The wait has no limit while the peer makes progress, because giving up would skip the backlog.
+	explain := time.AfterFunc(explainAfter, func() {
+		c.cfg.Log.Info("the reader waits for the stored progress of its name, until the peer has loaded the kept values; "+
+			"--since now skips this wait and the backlog", "name", c.cfg.Name)
+	})
 	stored, err := peer.Values(ctx, lag.Topic(c.cfg.Name))
+	explain.Stop()
 	if err != nil || len(stored) == 0 {
 		return record, "no progress is stored for this name", err
 	}

@@ -101,3 +101,21 @@ func TestBoardsOfOneNameWithoutFoldersShareNoProgress(t *testing.T) {
 		}
 	}
 }
+
+func TestAReaderSaysThatItWaitsForItsProgress(t *testing.T) {
+	peer := &script{feeds: []string{"", message("a", "p1")}}
+	said := make(logLines, 16)
+	_, err := consume(t, peer, Config{Locate: young{peer}.locate, Name: "billing", ResumeByName: true, Count: 1, Log: slog.New(slog.NewTextHandler(said, nil))})
+	must(t, err)
+	if first := <-said; !strings.Contains(first, "waits for the stored progress") || !strings.Contains(first, "--since now") {
+		t.Errorf("it first says %q", first)
+	}
+}
+
+// logLines is a log that several goroutines may write.
+type logLines chan string
+
+func (l logLines) Write(line []byte) (int, error) {
+	l <- string(line)
+	return len(line), nil
+}
