@@ -19,16 +19,20 @@ const (
 	// firstPause is the first result of NextPause. A fast reader empties the pipe in about that time.
 	firstPause = 20 * time.Microsecond
 	// stallFor is how long a command that was told to stop waits for a pipe that is not being read.
+	// It also limits any wait for a pipe that another writer keeps full.
 	stallFor = 2 * time.Second
 )
 
 // ErrStalled is the error of [Pipe.Leave] if the pipe's reader has stopped reading.
 var ErrStalled = errors.New("the pipe is not being read")
 
+// ErrShared is the error of [Pipe.Drain] if another writer refills the pipe so fast that no read shows.
+var ErrShared = errors.New("another process keeps the pipe full")
+
 // Pipe is a [Store] that prints to a pipe. It saves a position only when the lines before it have
 // left the pipe, because the unread ones are lost when both ends exit.
 //
-// The bytes of another writer count as unread lines. That delays the position, and loses nothing.
+// Another writer can hide that lines have left. That delays the position, and loses nothing.
 type Pipe struct {
 	Store // saves the positions, and prints nothing
 	out   io.Writer
@@ -38,6 +42,7 @@ type Pipe struct {
 	mu       sync.Mutex // guards Store and the fields below
 	written  int64      // the number of bytes that were written to out
 	writing  bool
+	gauge    gauge
 	read     Progress    // the last milestone that has left the pipe
 	waiting  []milestone // not saved yet, oldest first; the pipe's capacity bounds their number
 	timer    *time.Timer // nil unless a check is scheduled
@@ -133,14 +138,27 @@ func (p *Pipe) enqueue(next milestone) {
 	p.waiting = append(p.waiting, next)
 }
 
+// look updates the gauge, and returns the results of [pipe.Unread].
+func (p *Pipe) look() (unread int, closed, ok bool) {
+	unread, closed, ok = pipe.Unread(p.out)
+	switch {
+	case !ok:
+	case p.writing:
+		p.gauge.glance(p.written, int64(unread))
+	default:
+		p.gauge.look(time.Now(), p.written, int64(unread))
+	}
+	return unread, closed, ok
+}
+
 // save stores the latest position whose lines have been read, and schedules a check for the others.
 func (p *Pipe) save() error {
-	unread, _, ok := pipe.Unread(p.out)
+	_, _, ok := p.look()
 	if p.finished || p.err != nil || !ok {
 		return p.err
 	}
 	var due milestone
-	for len(p.waiting) > 0 && p.waiting[0].end <= max(0, p.written-int64(unread)) {
+	for len(p.waiting) > 0 && p.waiting[0].end <= p.gauge.gone {
 		p.read = p.waiting[0].Progress
 		due.Progress = p.read
 		due.printed = due.printed || p.waiting[0].printed
@@ -185,8 +203,7 @@ func (p *Pipe) Blocked() bool {
 // NextPause returns how long to wait before the next look at a pipe. last is the pause before, or zero.
 func NextPause(last time.Duration) time.Duration { return min(max(2*last, firstPause), checkEvery) }
 
-// Leave waits until the pipe is empty, like Drain. Once ctx has ended, it goes on waiting only while
-// the pipe is being read.
+// Leave waits like Drain. Once ctx has ended, it goes on waiting only while the pipe is being read.
 func (p *Pipe) Leave(ctx context.Context) error {
 	err := p.Drain(ctx, 0)
 	if err != nil && ctx.Err() != nil {
@@ -195,21 +212,25 @@ func (p *Pipe) Leave(ctx context.Context) error {
 	return err
 }
 
-// Drain waits until the pipe is empty. It fails with [io.ErrClosedPipe] if the reader leaves lines
-// behind, and with [ErrStalled] if it reads nothing for the time stall. Zero means no such limit.
+// Drain waits until our lines have left the pipe. It fails with [io.ErrClosedPipe] if the reader
+// leaves lines behind, with [ErrShared], and with [ErrStalled] if the reader reads nothing for the
+// time stall. Zero means no such limit.
 func (p *Pipe) Drain(ctx context.Context, stall time.Duration) error {
 	var before int
 	changed := time.Now()
 	for pause := firstPause; ; pause = NextPause(pause) {
 		p.mu.Lock()
-		unread, closed, _ := pipe.Unread(p.out)
-		empty := !p.writing && (unread == 0 || p.written == 0)
+		unread, closed, ok := p.look()
+		left := !p.writing && (!ok || p.gauge.gone == p.written)
+		hidden := !p.writing && p.gauge.shared && time.Since(p.gauge.lowestAt) > stallFor
 		p.mu.Unlock()
 		switch {
-		case empty:
+		case left:
 			return nil
 		case closed:
 			return io.ErrClosedPipe
+		case hidden && pipe.IsFull(p.out):
+			return ErrShared
 		case unread != before:
 			before = unread
 			changed = time.Now()

@@ -57,7 +57,7 @@ func (c *Consumer) resume(ctx context.Context, feed *api.Feed) error {
 	}
 	c.moveTo(resumed.Position)
 	c.report(feed)
-	c.holdReports(ctx)
+	c.holdReports(ctx, c.Position())
 	return nil
 }
 

@@ -171,7 +171,7 @@ func (c *Consumer) Run(ctx context.Context) error {
 		}
 		c.taken = 0
 		c.report(feed)
-		c.holdReports(ctx)
+		c.holdReports(ctx, cmp.Or(feed.Start, c.Position()))
 		c.ahead = lookahead{feed: feed}
 		c.early.left = 0
 		c.takeOver(prelude)
@@ -196,7 +196,10 @@ func (c *Consumer) Run(ctx context.Context) error {
 		if ended {
 			return cmp.Or(err, c.whole.failure())
 		}
-		if err := cmp.Or(err, ctx.Err(), unread); err != nil {
+		switch err := cmp.Or(err, ctx.Err(), unread); {
+		case errors.Is(err, bookmark.ErrShared):
+			c.rewind()
+		case err != nil:
 			return err
 		}
 	}

@@ -1,6 +1,7 @@
 package consumer
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"sync/atomic"
@@ -14,6 +15,7 @@ import (
 // progress on in the background, as the lines leave the pipe, so printing never waits for that.
 type piped struct {
 	pipe    *bookmark.Pipe
+	start   string
 	due     chan struct{}
 	stop    context.CancelFunc
 	done    chan struct{}
@@ -29,13 +31,15 @@ type piped struct {
 }
 
 // holdReports makes the reports of the current connection wait for the pipe, if the next run depends on them.
-func (c *Consumer) holdReports(ctx context.Context) {
+// start is the position at which the connection begins.
+func (c *Consumer) holdReports(ctx context.Context, start string) {
 	pipe := c.cfg.Pipe
 	if pipe == nil || pipe.Path() != "" {
 		return
 	}
 	p := &piped{pipe: pipe, inner: c.reporter, due: make(chan struct{}, 1), done: make(chan struct{})}
 	p.reported.Messages = pipe.Counted()
+	p.start = start
 	running, stop := context.WithCancel(context.WithoutCancel(ctx))
 	p.stop = stop
 	p.leave = sync.OnceValue(func() error {
@@ -57,6 +61,14 @@ func (c *Consumer) leavePipe() error {
 		return nil
 	}
 	return c.piped.leave()
+}
+
+// rewind moves the reader back before the lines that may be in a shared pipe. The next connection
+// can then begin at once, without storing a position behind them. Call it after leavePipe.
+func (c *Consumer) rewind() {
+	c.cfg.Log.Warn("another process keeps the pipe of standard output full, so the last lines may be unread, and are printed again",
+		"remedy", "give this reader a pipe of its own")
+	c.moveTo(cmp.Or(c.piped.reported.At, c.piped.start))
 }
 
 func (p *piped) took() { p.pipe.Count() }

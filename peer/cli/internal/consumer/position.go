@@ -3,9 +3,11 @@ package consumer
 import (
 	"cmp"
 	"context"
+	"errors"
 
 	"hearsay/internal/core/log/journal"
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/bookmark"
 )
 
 // Position returns the position after all handled messages, including those that are formatted but not yet printed.
@@ -71,5 +73,12 @@ func (c *Consumer) awaitPipe(ctx context.Context) error {
 	if c.cfg.Pipe == nil || len(c.values.unsaved) == 0 {
 		return nil
 	}
-	return c.cfg.Pipe.Drain(ctx, 0)
+	err := c.cfg.Pipe.Drain(ctx, 0)
+	if !errors.Is(err, bookmark.ErrShared) {
+		return err
+	}
+	c.cfg.Log.Warn("another process keeps the pipe of standard output full, so this run records no more values, and the next prints them again",
+		"remedy", "give this reader a pipe of its own")
+	c.values.path, c.values.unsaved = "", nil
+	return nil
 }

@@ -10,3 +10,6 @@ func Pollable(in io.Reader) io.ReadCloser { return io.NopCloser(in) }
 
 // Unread reports with ok that it cannot tell, because only Linux shows the content of a pipe at its writing end.
 func Unread(io.Writer) (size int, closed, ok bool) { return 0, false, false }
+
+// IsFull reports false, because this system cannot tell.
+func IsFull(io.Writer) bool { return false }

@@ -32,3 +32,18 @@ func Unread(out io.Writer) (size int, closed, ok bool) {
 	})
 	return size, closed, ok
 }
+
+// IsFull reports whether a write to the pipe out would have to wait for its reader.
+func IsFull(out io.Writer) (full bool) {
+	file, isFile := out.(*os.File)
+	if !isFile {
+		return false
+	}
+	if raw, err := file.SyscallConn(); err == nil {
+		_ = raw.Control(func(fd uintptr) { // A closed file is not full.
+			ready, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLOUT}}, 0)
+			full = err == nil && ready == 0
+		})
+	}
+	return full
+}

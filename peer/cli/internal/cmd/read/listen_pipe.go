@@ -21,7 +21,7 @@ func (c *ListenCmd) followsPipe() bool {
 	return c.ConsumerGroup == nil && (c.Resume != "" || c.Name != "")
 }
 
-// waitWithPipe waits until the reader has ended and the pipe of standard output is empty or closed.
+// waitWithPipe waits until the reader has ended and its lines have left the pipe of standard output.
 // It then saves the last position, and returns the command's result.
 func (c *ListenCmd) waitWithPipe(interrupted context.Context, done <-chan error, pipe *bookmark.Pipe, log *slog.Logger) (err error) {
 	ended := false
@@ -39,7 +39,10 @@ func (c *ListenCmd) waitWithPipe(interrupted context.Context, done <-chan error,
 			caught, unread = leavePipe(interrupted, pipe)
 		}
 	}
-	if unread != nil && !errors.Is(unread, io.ErrClosedPipe) {
+	if errors.Is(unread, bookmark.ErrShared) {
+		log.Warn("another process keeps the pipe of standard output full, so the last lines may be unread, and will be delivered again",
+			"remedy", "give this reader a pipe of its own")
+	} else if unread != nil && !errors.Is(unread, io.ErrClosedPipe) {
 		log.Warn("lines are still unread in the pipe of standard output, so they will be delivered again")
 		cause := context.Cause(interrupted)
 		if caught != nil {
@@ -52,7 +55,7 @@ func (c *ListenCmd) waitWithPipe(interrupted context.Context, done <-chan error,
 	return cmp.Or(pipe.Finish(), err)
 }
 
-// leavePipe waits until the pipe is empty or closed. Once interrupted has ended, by a signal or by
+// leavePipe waits until our lines have left the pipe. Once interrupted has ended, by a signal or by
 // --timeout, it waits only while the pipe is being read. A further signal ends the wait, and is
 // returned as caught. unread says why lines are left.
 func leavePipe(interrupted context.Context, pipe *bookmark.Pipe) (caught os.Signal, unread error) {

@@ -92,7 +92,7 @@ func (p *printer) waitWithPipe(pipe *bookmark.Pipe) error {
 	ctx, cancel := context.WithTimeout(context.Background(), iostreams.FlushFor)
 	defer cancel()
 	err := p.wait()
-	if errors.Is(pipe.Drain(ctx, 0), context.DeadlineExceeded) {
+	if unread := pipe.Drain(ctx, 0); errors.Is(unread, context.DeadlineExceeded) || errors.Is(unread, bookmark.ErrShared) {
 		p.log.Warn("lines are still unread in the pipe of standard output, so the next run prints them again")
 	}
 	return cmp.Or(err, pipe.Finish())
