@@ -174,7 +174,7 @@ func (d readOnlyDisk) ReadAt(name string, p []byte, offset int64) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	defer file.Close()
+	defer func() { _ = file.Close() }()
 	return file.ReadAt(p, offset)
 }
 

@@ -12,9 +12,10 @@ import (
 const (
 	// noteSlow is a text (wire.AppendTextNotes): the name of the machine that causes the sender's
 	// backpressure. Its last Count is slowItself or slowBehind.
-	noteSlow   wire.NoteKind = "slow"
-	slowItself               = 1
-	slowBehind               = 2
+	noteSlow wire.NoteKind = "slow"
+
+	slowItself = 1
+	slowBehind = 2
 
 	// noteSlowing tells the slow machine itself. Its Count is 1 if only transient messages are slowed down.
 	noteSlowing wire.NoteKind = "slowing"

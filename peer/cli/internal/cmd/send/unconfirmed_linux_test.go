@@ -18,16 +18,16 @@ func TestAStreamWarnsWhenItsNeighborStopsAnswering(t *testing.T) {
 	lines, err := stream.Cmd.StdinPipe()
 	clitest.Must(t, err)
 	stream.Start()
-	fmt.Fprintln(lines, "first")
+	_, _ = fmt.Fprintln(lines, "first")
 	stream.WaitFor("trace_id")
 	reader.WaitFor("first")
-	fmt.Fprintln(lines, "second") // The command has checked the first one when it sends this.
+	_, _ = fmt.Fprintln(lines, "second") // The command has checked the first one when it sends this.
 	reader.WaitFor("second")
 	before := stream.Errs.String()
 
 	clitest.Must(t, neighbor.Cmd.Process.Signal(syscall.SIGSTOP))
 	clitest.Until(t, clitest.Patience, "the command warns", func() bool {
-		fmt.Fprintln(lines, "more")
+		_, _ = fmt.Fprintln(lines, "more")
 		return strings.Contains(stream.Errs.String(), "no neighbor")
 	})
 	clitest.Must(t, lines.Close())
