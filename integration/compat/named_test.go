@@ -24,6 +24,28 @@ func namedReadersOpen(t *testing.T, writer, reader build) {
 	till.awaitReader(t, billingBehindBy(2))
 }
 
+// aNameResumes has a named reader handle some messages at a peer of one release. With that folder, the command of the other must
+// continue without the resume file.
+func aNameResumes(t *testing.T, writer, reader build) { resumeByNameAt(t, "till", writer, reader) }
+
+// aNameResumesAtARenamedMachine needs the folder's ID in the reader's record.
+func aNameResumesAtARenamedMachine(t *testing.T, writer, reader build) {
+	resumeByNameAt(t, "counter", writer, reader)
+}
+
+func resumeByNameAt(t *testing.T, laterName string, writer, reader build) {
+	till := newSaver(t, "till")
+	till.start(t, writer.peer)
+	readTwoOfFive(t, till, writer)
+	till.awaitReader(t, billingBehindBy(3))
+	till.rename(laterName)
+	till.restartAs(t, reader)
+	got := output(t, reader.peer, "listen", "sales/#", "--via", till.apiAddr, "--name", "billing", "--count", "1", "--timeout", patience.String())
+	if string(got) != "till [sales/2]: paid\n" {
+		t.Errorf("the reader continues with %q", got)
+	}
+}
+
 // namedReadersCross has a named reader handle some messages at a peer of one release. A neighbor of the other release must count the
 // rest, also after the command of that release has continued.
 func namedReadersCross(t *testing.T, one, other build) {

@@ -187,12 +187,15 @@ func withFloors(t *testing.T, b builds) {
 	b.upgrade(t, "a position with floors", floorsOpen)
 	b.upgrade(t, "a machine is renamed at its upgrade", aRenamedFolderOpens)
 	b.upgrade(t, "the notes of a later release", laterNotesAreHarmless)
+	b.upgrade(t, "a name resumes from its record", aNameResumes)
 }
 
 // withFolderIDs has the checks for the first release after 0.11.0. Until that exists, today's programs write the data.
 func withFolderIDs(t *testing.T, b builds) {
 	b.upgrade(t, "the notes of the boot and of the folder", notesOpen)
 	b.upgrade(t, "the records of namesakes", namesakeRecordsOpen)
+	b.upgrade(t, "the folder in a reader's record", aNameResumesAtARenamedMachine)
+	b.upgrade(t, "the peers that a group has had", aGroupRemembersItsPeers)
 }
 
 // beside runs a check beside others, since most of each is waiting. Checks that set variables cannot.
