@@ -134,5 +134,7 @@ without_race() { go list ./... | grep -vFx "$(with_race)"; }
 
 # The lab's commands that simulate and draw take minutes with -race, and it cannot keep up with the broadcasts of exercises and challenges.
 tests_without_race='^Test(Sim[ABD-Z]|Curve|TheManual|Run|Compare|Reports|NodeExercises|NodeChallenges)'
+# These count thousands of publishers, or hours of a site's life, and take seven minutes with -race. Only the night has that time.
+nightly || tests_without_race+='|^Test(MorePublishersThan|ANewFolder|CopiesOfAFolder|EachOfThreeNamesakes|ANamesake|ARenamedMachine)'
 # At night these run hundreds of seeds, which takes half an hour with -race. A landing runs the first few with it.
 ! nightly || tests_without_race+='|^Test(AHouseEndsOnTheTruth|SubscribersEndOnThePresentValues)'
