@@ -156,7 +156,7 @@ func (f *Fleet) beginReplica(ctx context.Context, p *place) (err error) {
 	if p.Unreachable {
 		return fleet.Cannot("only containers that the lab starts can be made unreachable, not those of a compose project")
 	}
-	if p.Key == "" {
+	if p.Key == "" || f.project != "" && f.isRemoved(ctx, p.Key) {
 		if p.Key, err = f.clone(ctx, p.Info.Number); err != nil {
 			return fmt.Errorf("make %s: %w", p.Info.Name, err)
 		}
@@ -171,6 +171,12 @@ func (f *Fleet) beginReplica(ctx context.Context, p *place) (err error) {
 		return fmt.Errorf("start %s: %w", p.Info.Name, err)
 	}
 	return f.join(ctx, p)
+}
+
+// isRemoved reports whether a container no longer exists, as after a lower `--scale`.
+func (f *Fleet) isRemoved(ctx context.Context, id string) bool {
+	_, err := f.docker.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
+	return errdefs.IsNotFound(err)
 }
 
 // clone makes another replica: a container like the first, with a number of its own.
