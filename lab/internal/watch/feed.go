@@ -43,6 +43,8 @@ type feed struct {
 	exact     bool        // The next update must recompute everything, because the user may pause the simulation at that point.
 	pace      *fleet.Pace // the fleet's pace now; nil unless the fleet can be paused
 	welcome   Welcome     // what the page needs for its first view
+
+	personTraces []string // see State.PersonTraces
 }
 
 // sent is the state that the web page has received.
@@ -57,6 +59,8 @@ type sent struct {
 	pace    fleet.Pace
 	paceAt  time.Time // when the pace was sent
 	welcome Welcome
+
+	personTraces []string
 }
 
 func newFeed(env *environment, topo *topology, tables *valueTables, messages *messageLog, inv *inventory, xp *explainer) *feed {
@@ -83,6 +87,7 @@ func (fd *feed) addSent(s *State) {
 	s.Tables = fd.sent.tables
 	s.Pace = fd.pace
 	s.Welcome = fd.welcome
+	s.PersonTraces = fd.personTraces
 }
 
 // addTopology adds the changed peers, the changed links and a changed partition to a batch.
@@ -178,6 +183,7 @@ func (fd *feed) finish(b *Batch, now time.Time) *Batch {
 		fd.sent.paceAt = now
 	}
 	fd.addWelcome(b)
+	fd.addPersonTraces(b)
 	if b.empty() {
 		return nil
 	}
@@ -189,7 +195,7 @@ func (fd *feed) finish(b *Batch, now time.Time) *Batch {
 func (b *Batch) empty() bool {
 	return len(b.Peers)+len(b.Links)+len(b.Gone)+len(b.Messages)+len(b.Events)+len(b.Discoveries)+len(b.Heals)+len(b.Faults) == 0 &&
 		b.Cut == nil && b.Figures.Roots == nil && b.Grid == nil && b.Tables == nil && b.Pace == nil && b.Workload == nil &&
-		b.Welcome == Welcome{}
+		b.Welcome == Welcome{} && b.PersonTraces == nil
 }
 
 // changedMessages returns the messages whose views have changed since they were last sent. If there are too many, it returns

@@ -210,6 +210,7 @@ func (m *Model) Span(peerID string, s *tracepb.Span) {
 	switch s.Name {
 	case spanPublish:
 		m.ledger.spanPublished(by, a, s, start)
+		m.feed.takePublishSpan(a, s)
 	case spanProcess:
 		m.ledger.spanProcessed(by, a, s, start.Add(a.ms(attrTransit)), end)
 	case spanHeal:

@@ -77,6 +77,9 @@ type State struct {
 	Pace        *fleet.Pace   `json:"pace,omitempty"` // nil unless the fleet can be paused
 	Welcome     Welcome       `json:"welcome,omitzero"`
 
+	// PersonTraces has the trace IDs of the last messages that people have sent, the newest first.
+	PersonTraces []string `json:"person_traces,omitempty"`
+
 	// Only of a user's own nodes.
 	Answers  []answer      `json:"answers,omitempty"`
 	Workload *workloadView `json:"workload,omitempty"`

@@ -8,6 +8,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
+	"hearsay/internal/tracelabel"
 	"hearsay/lab/internal/control"
 	"hearsay/lab/internal/fleet"
 )
@@ -104,6 +105,24 @@ func TestJaegersLogoLeadsToASearchAndAComparison(t *testing.T) {
 	eval[int](p, `[...document.querySelectorAll(".ResultItem input")].map((box) => box.click()).length`)
 	p.do(chromedp.Navigate(p.link(".DiffSelection--message a")))
 	p.shows(".TraceDiffGraph--dag", "process mesh")
+	p.quiet()
+}
+
+func TestTheLinkToJaegerListsWhatPeopleHaveSent(t *testing.T) {
+	w, f := simulated(t)
+	f.TracePayloads()
+	l := startWith(t, 0, 3, w, f)
+	l.settled(3)
+	p := l.open(desk)
+	l.traced(1, "of a program", 2)
+	for _, from := range []int{2, 3} {
+		_, err := l.fleet.Publish(tracelabel.With(t.Context(), tracelabel.Person), from, []byte("hello"))
+		must(t, err)
+	}
+	p.until("a link to two traces", `new URL(document.getElementById("jaeger").href).searchParams.size === 2`)
+	p.do(chromedp.Navigate(p.link("#jaeger")))
+	p.counts(".ResultItem", 2)
+	p.shows(".ResultItem", "peer-3: send")
 	p.quiet()
 }
 

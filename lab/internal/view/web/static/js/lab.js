@@ -226,11 +226,21 @@ export class Lab extends EventTarget {
 
   /** jaeger is a trace's address in that page. */
   jaeger(trace) {
+    return this.#inJaeger(`trace/${trace}`);
+  }
+
+  /** jaegerSearch is the address of a search that lists these traces. Without any, it is that of the empty form. */
+  jaegerSearch(traces) {
+    if (!traces.length) return this.jaegerPage;
+    return this.#inJaeger(`search?${new URLSearchParams(traces.map((trace) => ["traceID", trace]))}`);
+  }
+
+  #inJaeger(path) {
     const page = this.jaegerPage;
     if (!page) return "";
     const { scenario, seed } = this.#about;
     const lesson = scenario ? `/lesson/${encodeURIComponent(scenario)}/${encodeURIComponent(seed)}` : "";
-    return `${page.replace(/\/$/, "")}${lesson}/trace/${trace}`;
+    return `${page.replace(/\/$/, "")}${lesson}/${path}`;
   }
 }
 

@@ -169,7 +169,16 @@ now.addEventListener("change", (e) => {
   if (replay.live) hands.faults(e.detail.batch?.faults);
   if (replay.live && now.pace) replay.show(); // the time at which it is paused
   selectSent();
+  linkToJaeger();
 });
+
+/** linkToJaeger leads to people's messages, which the traces of dials and probes would bury in Jaeger's own search. */
+function linkToJaeger() {
+  const link = $("jaeger");
+  const href = lab.jaegerSearch(now.personTraces);
+  if (link.getAttribute("href") !== href) link.href = href;
+  link.hidden = !href;
+}
 
 // What the user sends is selected if it would not be seen otherwise: in traffic, or beside another selected message.
 let sent = ""; // its ID, until the stream tells of it
@@ -196,8 +205,7 @@ route.addEventListener("change", () => {
 lab.addEventListener("connection", connection);
 lab.addEventListener("info", () => {
   document.title = `${lab.info.name} · hearsay lab`;
-  $("jaeger").href = lab.jaegerPage;
-  $("jaeger").hidden = !lab.jaegerPage;
+  linkToJaeger();
   connection();
 });
 lab.addEventListener("another", () => {

@@ -29,6 +29,7 @@ export class Store extends EventTarget {
     this.tables = null; // the peers' values
     this.pace = null; // of a simulator
     this.welcome = {}; // what the first view links to and suggests
+    this.personTraces = []; // the trace IDs of the last messages that people have sent
     this.services = new Map(); // by number: the key-value stores that nodes use, as peers
     this.latest = {}; // by node: its last answer
     for (const k of Object.keys(most)) this[k] = new Map();
@@ -90,11 +91,12 @@ export class Store extends EventTarget {
     }
   }
 
-  #held({ grid, tables, pace, workload, welcome }) {
+  #held({ grid, tables, pace, workload, welcome, person_traces: personTraces }) {
     if (workload) this.#workload(workload);
     this.tables = tables ?? this.tables;
     this.pace = pace ?? this.pace;
     this.welcome = welcome ?? this.welcome;
+    this.personTraces = personTraces ?? this.personTraces;
     if (!grid) return;
     this.grid = grid;
     this.fates = new Map(Object.entries(grid.now ?? {}).flatMap(([fate, numbers]) => numbers.map((n) => [n, fate])));
