@@ -108,6 +108,7 @@ func TestCompose(t *testing.T) {
 	awaitText(t, six, "peer-1", pasted...)
 
 	// Scaling while it runs, up and down.
+	awaitLogLine(t, labLog, "The mesh is ready")
 	do("up", "--detach", "--no-build", "--no-recreate", "--scale", "peer=8", "--wait")
 	awaitReplicas(t, project, 8)
 	awaitLogLine(t, labLog, "peer-8 joined")

@@ -35,7 +35,8 @@ func (l labPage) state() (state labtest.State, err error) {
 	}
 }
 
-// newsOf has the lines that the log owes to each peer of a step. NAMES is a list with that peer in it.
+// newsOf has the lines that the log owes to each peer of a step. NAMES is a list with that peer in it,
+// or a number of peers.
 var newsOf = map[string][]string{
 	"kill":       {"NAMES (died|was killed|were killed)"},
 	"stop":       {"NAMES left"},
@@ -46,6 +47,7 @@ var newsOf = map[string][]string{
 	"disconnect": {"NAMES (went silent|was disconnected|were disconnected)"},
 	"connect":    {isBack, hasLinks},
 	scaleDown:    {"NAMES left"},
+	scaleUp:      {"NAMES joined\n", hasLinks},
 }
 
 const (
@@ -54,7 +56,7 @@ const (
 )
 
 func matchesFor(peer int, pattern, log string) bool {
-	names := `(peer-\d, )*` + peerName(peer) + `(, peer-\d)*`
+	names := `((peer-\d+, )*` + peerName(peer) + `(, peer-\d+)*|\d+ peers)`
 	return regexp.MustCompile("(?s)" + strings.ReplaceAll(pattern, "NAMES", names)).MatchString(log)
 }
 
@@ -65,7 +67,7 @@ func (a *audit) checkRest(step dockerStep, news string) error {
 		switch {
 		case !a.seen[peer] && step.verb == "kill":
 			continue
-		case !a.seen[peer] || step.verb == scaleUp:
+		case !a.seen[peer] && step.verb != scaleUp:
 			lines = []string{"NAMES (joined|is back|are back)"}
 		}
 		if pattern := strings.Join(lines, ".*") + ".*meshed: "; !matchesFor(peer, pattern, news) {
@@ -146,7 +148,7 @@ func checkCauses(state *labtest.State) error {
 // checkLogLine wants the fault's result in the line that has the address of its trace.
 func checkLogLine(f labtest.FaultView, log string) error {
 	result := regexp.MustCompile(`^(it|they) `).ReplaceAllString(f.Text, "")
-	log = regexp.MustCompile(` without peer-\d(, peer-\d)*`).ReplaceAllString(log, "")
+	log = regexp.MustCompile(` without (peer-\d+(, peer-\d+)*|\d+ peers)`).ReplaceAllString(log, "")
 	for line := range strings.Lines(log) {
 		if strings.Contains(line, f.Trace) && strings.Contains(strings.ToLower(line), result+". trace: ") {
 			return nil

@@ -111,6 +111,9 @@ func (a *audit) perform(step dockerStep) {
 		logged = ""
 		a.startLab(step.socket, "--force-recreate", "lab")
 	case scaleUp, scaleDown:
+		if step.verb == scaleUp && len(a.said) == 0 {
+			awaitLogLine(a.t, a.labLog, "The mesh is ready") // Until then, a new peer is one of the first.
+		}
 		a.do("up", "--detach", "--no-build", "--no-recreate", "--scale", fmt.Sprintf("peer=%d", step.scale), "peer")
 	case "disconnect":
 		for _, c := range containers {

@@ -46,6 +46,7 @@ func (c *upCmd) welcome(ctx context.Context, l *lab, con *console) {
 	if l.awaitMesh(ctx, c.quietFor) != nil {
 		return
 	}
+	l.Watch.Formed()
 	page := cmp.Or(c.Jaeger, l.traces.URL())
 	trace := ""
 	if page != "" && !c.JSON { // Otherwise the log could not show the trace's address.

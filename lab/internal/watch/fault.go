@@ -46,6 +46,10 @@ type Fault struct {
 	endedAt     time.Time // when the engine reported the first end of an affected peer
 	concludedAt time.Time // when the trace was written
 
+	adds            bool          // the lab started peers that are new, or that had left
+	gatheredAt      time.Time     // when the last of several peers joined or left; see faults_scaling.go
+	longestInterval time.Duration // the longest time between the lab's learning of two of those peers
+
 	knownAt time.Time  // when the lab knew that the fault had taken effect; its waits count from then
 	back    []int      // the peers that returned before the lab had timed a recovery without them
 	outcome *Aftermath // the final result, which every view presents; nil until the trace is written
@@ -148,7 +152,3 @@ func (f *Fault) breaks(near, far int) bool {
 	}
 	return (f.deadly() || f.Kind == fleet.Pause) && slices.Contains(f.Peers, far) && !slices.Contains(f.Peers, near)
 }
-
-// leaves reports whether the record describes peers that shut down gracefully on their own, without a request from the
-// lab.
-func (f *Fault) leaves() bool { return f.Observed && f.Kind == fleet.Stop }

@@ -53,6 +53,7 @@ const (
 func (fl *faultLog) madeFault(at time.Time, did fleet.Fault, wasCut bool) Fault {
 	f := Fault{Kind: did.Kind, What: did.String(), Peers: slices.Clone(did.Peers), Leave: did.Leave, at: at, did: did, wasCut: wasCut}
 	f.orderedAt = at
+	f.adds = did.Kind == fleet.Start && slices.ContainsFunc(did.Peers, fl.roster.isVacant)
 	if fl.env.nodes {
 		f.What = protocol.FaultText(did)
 	}
@@ -94,11 +95,15 @@ func (fl *faultLog) add(f Fault) *Fault {
 		had.span = fl.env.cfg.Fault(had)
 		had.Trace = had.span.Trace.String()
 	}
-	if !had.leaves() {
-		fl.events.note(Event{At: had.at, Kind: string(fleet.Faulted), Text: had.What, Title: had.Title, Fault: had.Number, Peers: had.Peers})
+	if !had.scales() { // Otherwise it is not known yet which peers the fault has.
+		fl.noteEvent(had, had.at)
 	}
 	fl.faults.touch(had.Number)
 	return had
+}
+
+func (fl *faultLog) noteEvent(f *Fault, at time.Time) {
+	fl.events.note(Event{At: at, Kind: string(fleet.Faulted), Text: f.What, Title: f.Title, Fault: f.Number, Peers: f.Peers})
 }
 
 // hitsRoot reports whether a fault ends or pauses a peer that is the root of the whole mesh.
@@ -259,6 +264,9 @@ func (fl *faultLog) awaitEffect(f *Fault) {
 func (fl *faultLog) conclude(f *Fault, result Aftermath) {
 	f.Traced = true
 	f.concludedAt = fl.env.now
+	if f.scales() {
+		fl.noteEvent(f, fl.env.now)
+	}
 	if !fl.env.foreign && f.changesLinks() {
 		f.outcome = &result
 	}

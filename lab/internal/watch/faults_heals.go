@@ -90,7 +90,7 @@ func (fl *faultLog) cause(start, end time.Time, healer int, lost []int) *Fault {
 	list := fl.faults.last(maxOpenFaults)
 	for i := len(list) - 1; i >= 0; i-- {
 		f := &list[i]
-		if f.at.After(end) || start.Before(f.at.Add(-causeSlack)) || start.Sub(f.at) > causeBefore || !f.changesLinks() {
+		if f.at.After(end) || start.Before(f.at.Add(-causeSlack)) || start.Sub(later(f.at, f.gatheredAt)) > causeBefore || !f.changesLinks() {
 			continue
 		}
 		if f.Traced && start.After(f.concludedAt) {

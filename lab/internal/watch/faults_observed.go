@@ -36,7 +36,10 @@ func (fl *faultLog) observedFault(p *place, how fleet.FaultKind, at time.Time) F
 func (fl *faultLog) extendObserved(p *place, how fleet.FaultKind, at time.Time) (f *Fault) {
 	fl.openFaults(func(open *Fault) {
 		together := at.Sub(open.at).Abs() < causeSlack
-		if returns(how) || open.silent() {
+		switch {
+		case open.scales():
+			together = fl.gathering(open) || together && open.deadly()
+		case returns(how) || open.silent():
 			// The lab sees these one peer at a time, and dates them only roughly.
 			together = open.Number == fl.newest && (returns(how) || fl.env.now.Sub(open.knownAt) < traceAfter)
 		}
@@ -46,6 +49,9 @@ func (fl *faultLog) extendObserved(p *place, how fleet.FaultKind, at time.Time) 
 	})
 	if f == nil {
 		return nil
+	}
+	if f.scales() {
+		fl.noteGathered(f, at)
 	}
 	f.Peers = slices.Compact(slices.Sorted(slices.Values(append(f.Peers, p.Number))))
 	f.What = fl.observedText(how, f.Peers)
@@ -78,6 +84,7 @@ func (fl *faultLog) noticedEarly(f *Fault, notices []notice) {
 		f.neighbors[n.peer] = true
 		f.take(n)
 	}
+	f.dropNoticesOfRemoved()
 	if f.estimated() {
 		fl.moveStart(f, lastHeard(f.notices))
 	}

@@ -59,7 +59,9 @@ func (fl *faultLog) dateReturn(f *Fault, moves []move) {
 		since := fl.absentSince(f, peer)
 		for _, x := range moves {
 			linked := x.outcome == dialLinked && (x.peer == peer || fl.roster.numberOf(x.far) == peer)
-			if linked && x.start.After(since) && x.start.Before(f.at) {
+			// Peers that leave together may dial each other after the last survivor has noticed.
+			stale := fl.roster.endedBefore(x.far, f.at)
+			if linked && !stale && x.start.After(since) && x.start.Before(f.at) {
 				fl.moveStart(f, x.start)
 			}
 		}

@@ -35,6 +35,9 @@ var (
 	pluralVerbs = strings.NewReplacer("was ", "were ", "is ", "are ")
 )
 
+// maxNamedScaled is how many peers that join or leave together are named. More are counted.
+const maxNamedScaled = 3
+
 // title says in a few words what a fault did to the given peers.
 func (fl *faultLog) title(f *Fault, peers []int) string {
 	switch {
@@ -43,15 +46,23 @@ func (fl *faultLog) title(f *Fault, peers []int) string {
 	case len(f.did.Groups) > 2:
 		return "the network was cut into " + quantity.Count(len(f.did.Groups), "side")
 	}
-	var names []string
-	for _, n := range peers {
-		names = append(names, quantity.Plain(fl.roster.name(n)))
-	}
 	phrase := f.phrase()
 	if len(peers) > 1 {
 		phrase = pluralVerbs.Replace(phrase)
 	}
-	return quantity.Names(names) + " " + phrase
+	return fl.subject(f, peers) + " " + phrase
+}
+
+// subject names some of a fault's peers in a sentence.
+func (fl *faultLog) subject(f *Fault, peers []int) string {
+	if resizes := f.scales() || f.adds || f.Leave; resizes && len(peers) > maxNamedScaled {
+		return quantity.Count(len(peers), "peer")
+	}
+	var names []string
+	for _, n := range peers {
+		names = append(names, quantity.Plain(fl.roster.name(n)))
+	}
+	return quantity.Names(names)
 }
 
 // phrase is the part of a title that follows the name of one peer.
@@ -59,6 +70,8 @@ func (f *Fault) phrase() string {
 	switch did := f.did; {
 	case f.Observed:
 		return observedPhrases[f.Kind]
+	case f.adds:
+		return "joined"
 	case did.Leave:
 		return "left"
 	case did.Power:

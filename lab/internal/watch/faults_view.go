@@ -4,7 +4,6 @@ import (
 	"reflect"
 	"slices"
 
-	"hearsay/internal/quantity"
 	"hearsay/lab/internal/fleet"
 )
 
@@ -80,10 +79,11 @@ func (fl *faultLog) countLinks(peers []int) (all, own int) {
 	return all, own
 }
 
-// next returns the first fault that began after f and changes links, or nil.
+// next returns the first fault that began after f and changes links, or nil. A stall does not count
+// if peers of f still joined or left after it.
 func (fl *faultLog) next(f *Fault) *Fault {
 	next := fl.faults.at(f.Number + 1)
-	for next != nil && (!next.changesLinks() || !next.at.After(f.at)) {
+	for next != nil && (!next.changesLinks() || !next.at.After(f.at) || next.stalls() && next.at.Before(f.gatheredAt)) {
 		next = fl.faults.at(next.Number + 1)
 	}
 	return next
@@ -116,10 +116,10 @@ func (fl *faultLog) aftermath(f *Fault) Aftermath {
 	a.overtaken = fl.overtaken(f)
 	a.Relinking = fl.awaitsHeals(f)
 	a.back = len(f.back)
-	a.backNames = quantity.Join(slices.Sorted(slices.Values(f.back)), ", ", fl.roster.name)
+	a.backNames = fl.subject(f, slices.Sorted(slices.Values(f.back)))
 	outcomes := map[int]string{} // the outcome of each peer's last heal
 	for _, number := range f.Heals {
-		if h := fl.heals.at(number); h != nil {
+		if h := fl.heals.at(number); h != nil && !f.removes(h.Peer) {
 			outcomes[h.Peer] = h.Outcome
 		}
 	}

@@ -25,6 +25,7 @@ type formation struct {
 	moves   map[string][]move // the announcements, discoveries and dials, by their kind
 	omitted int               // how many moves exceeded maxFormationMoves
 	faultAt time.Time         // when the first fault ended the formation; zero if none has
+	closed  bool              // the first peers have all arrived
 }
 
 func newFormation(ros *roster) *formation {
@@ -64,6 +65,18 @@ func (fo *formation) takeFault(f *Fault) {
 		fo.faultAt = f.at
 	}
 }
+
+// admit reports whether a new peer is one of the first. It is, unless the lab has declared the mesh
+// formed, a fault has happened, or no peer has started for a long time.
+func (fo *formation) admit(at time.Time) bool {
+	last := fo.roster.lastStart()
+	if !fo.faultAt.IsZero() || !last.IsZero() && at.Sub(last) >= traceWithin {
+		fo.close()
+	}
+	return !fo.closed
+}
+
+func (fo *formation) close() { fo.closed = true }
 
 func (fo *formation) afterFault(x move) bool {
 	return !fo.faultAt.IsZero() && !x.start.Before(fo.faultAt)

@@ -85,11 +85,14 @@ func (m *Model) pausedOrResumed(p *place, how fleet.FaultKind, at time.Time) {
 	}
 }
 
-// startedAs begins a run with the given peer ID, unless it is known. If a peer returns that the lab
-// has not started, that is an observed fault.
+// startedAs begins a run with the given peer ID, unless it is known. If the lab has not started
+// the peer, and it is not one of the first, that is an observed fault.
 func (m *Model) startedAs(p *place, run int, id string, at time.Time) {
 	injected := m.faults.injectedFaultFor(p, at, returns) != nil
-	returned := p.current() != nil && run > p.Run && !injected && !m.env.cfg.Own
+	isNews := run > p.Run && !injected && !m.env.cfg.Own
+	if isNews && p.current() == nil {
+		isNews = !m.formation.admit(at)
+	}
 	how := fleet.Start
 	switch {
 	case p.Paused && p.ID == "": // The peer was paused when the lab started.
@@ -98,7 +101,7 @@ func (m *Model) startedAs(p *place, run int, id string, at time.Time) {
 		how = fleet.Heal
 	}
 	m.started(p, run, at)
-	if returned {
+	if isNews {
 		m.observe(p, how, at)
 	}
 }

@@ -45,6 +45,12 @@ func (m *Model) Fault(what string) *Fault { return m.faults.named(what) }
 // FaultTitle returns a fault's Title, as if the fault had affected only the given peers.
 func (m *Model) FaultTitle(f *Fault, peers []int) string { return m.faults.title(f, peers) }
 
+// FaultSubject names a fault's peers as its Title does.
+func (m *Model) FaultSubject(f *Fault) string { return m.faults.subject(f, f.Peers) }
+
+// Gathering reports whether more peers that join or leave may still become part of a fault.
+func (m *Model) Gathering(f *Fault) bool { return m.faults.gathering(f) }
+
 // Aftermath returns what is known about the recovery from a fault. It is final once the fault is Traced.
 func (m *Model) Aftermath(f *Fault) Aftermath { return m.tracer.aftermath(f) }
 

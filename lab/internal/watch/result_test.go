@@ -70,7 +70,7 @@ func TestARestartThatTheLabSeesLateIsALossAndAReturn(t *testing.T) {
 	x.link(500, 6, 1)
 	x.link(501, 6, 2)
 	want := []string{"stop 6: peer-6 is already back", "start 6: it has 2 links"}
-	require.Equal(t, want, x.results(10000))
+	require.Equal(t, want, x.results(14000))
 }
 
 func TestAResultNeverChanges(t *testing.T) {

@@ -190,6 +190,41 @@ func (ros *roster) linkedToUnknown(after time.Time) bool {
 	return false
 }
 
+// visitedSince reports whether a living visitor has arrived after the given time.
+func (ros *roster) visitedSince(t time.Time) bool {
+	return slices.ContainsFunc(ros.places, func(p *place) bool {
+		return p.Visitor && p.seen && p.Alive && p.Started.After(t)
+	})
+}
+
+// someoneIsLeaving reports whether a peer has said goodbye to a neighbor, but has not ended yet.
+func (ros *roster) someoneIsLeaving() bool {
+	for _, p := range ros.places {
+		for _, l := range p.lost.list {
+			far := ros.known(ros.numberOf(l.far))
+			if l.reason == string(wire.ReasonGoodbye) && far != nil && far.running() && far.ID == l.far {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// endedBefore reports whether the run with that peer ID had ended before t.
+func (ros *roster) endedBefore(id string, t time.Time) bool {
+	ref := ros.runs[id]
+	p := ros.known(ref.number)
+	return p != nil && slices.ContainsFunc(p.runs, func(r run) bool {
+		return r.number == ref.run && !r.ended.IsZero() && r.ended.Before(t)
+	})
+}
+
+// isVacant reports whether a place has never had a peer, or its peer has left.
+func (ros *roster) isVacant(number int) bool {
+	p := ros.known(number)
+	return p == nil || p.current() == nil || p.left
+}
+
 type Life struct {
 	Peer, Run      int
 	ID, How        string

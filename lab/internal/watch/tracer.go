@@ -86,7 +86,7 @@ func (tr *faultTracer) traceDue(f *Fault) bool {
 	switch {
 	case !f.changesLinks() || tr.env.foreign || tr.overdue(f):
 		return true
-	case waited < traceAfter:
+	case waited < traceAfter || tr.faults.expectsMore(f):
 		return false
 	case f.Observed && tr.roster.linkedToUnknown(f.at):
 		return false // That may be a peer of the fault, which has restarted.

@@ -78,13 +78,15 @@ func (tr *faultTracer) steps(f *Fault) (list []step, omitted int) {
 	return list, omitted
 }
 
-// movesAfter returns the dials and root changes between f and the next fault that affects links.
+// movesAfter returns the survivors' dials and root changes between f and the next fault that affects
+// links. A link to a peer that the same fault ends a moment later has healed nothing, and is left out.
 func (tr *faultTracer) movesAfter(f *Fault) (list []move) {
 	next := tr.faults.next(f)
 	for _, x := range tr.moves.list {
 		// Times that come from a status have a resolution of one millisecond.
 		since := !x.end.Before(f.at.Add(-time.Millisecond))
-		if since && (next == nil || x.start.Before(next.at)) {
+		doomed := f.removes(x.peer) || x.outcome == dialLinked && f.removes(tr.roster.numberOf(x.far))
+		if since && !doomed && (next == nil || x.start.Before(next.at)) {
 			list = append(list, x)
 		}
 	}

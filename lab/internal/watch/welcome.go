@@ -21,6 +21,12 @@ func (w *Watch) Welcome(change func(*Welcome)) {
 	w.nudge()
 }
 
+// Formed declares that the first peers have all arrived. Later ones get a fault that says they joined.
+func (w *Watch) Formed() {
+	defer w.lock()()
+	w.model.formation.close()
+}
+
 // Describe supplies the topic and the text of a hidden message. Peers report such a message only
 // in their spans, so it appears in the views once the first of them has arrived.
 func (w *Watch) Describe(id string, post *fleet.Post) {

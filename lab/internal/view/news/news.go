@@ -41,7 +41,6 @@ type Log struct {
 	seen     int                    // the number of the last fault that was examined
 	faults   []pendingFault         // observed faults whose recovery has not been reported yet
 	changed  time.Time              // when a peer last joined or left
-	begun    bool                   // a summary line has been written; peers that join before that get no line
 	current  bool                   // nothing has changed since the last summary line
 	shape    string                 // the description of the mesh in the last summary line
 	didAt    time.Time              // when the lab last injected a fault
@@ -64,7 +63,8 @@ func (l *Log) Look(now time.Time, m *watch.Model) []string {
 	}
 	state := m.Topology()
 	l.findFaults(now, m)
-	return slices.Concat(l.losses(now, m, state.Peers), l.joins(now, state.Peers), l.catchUps(state.Peers), l.rest(now, state))
+	l.findStarts(now, state.Peers)
+	return slices.Concat(l.losses(now, m), l.catchUps(state.Peers), l.rest(now, state))
 }
 
 func (l *Log) findFaults(now time.Time, m *watch.Model) {
@@ -96,7 +96,8 @@ func (l *Log) change(now time.Time) {
 	l.overdue = false
 }
 
-func (l *Log) joins(now time.Time, peers []watch.PeerView) (lines []string) {
+// findStarts delays the summary line while others start peers.
+func (l *Log) findStarts(now time.Time, peers []watch.PeerView) {
 	for _, p := range peers {
 		was := l.runs[p.Number]
 		if !p.Alive || p.Visitor || p.Run == was.Run {
@@ -108,11 +109,7 @@ func (l *Log) joins(now time.Time, peers []watch.PeerView) (lines []string) {
 			continue
 		}
 		l.change(now)
-		if l.begun && p.Run == 1 { // A return is a fault, and has that fault's lines.
-			lines = append(lines, p.Name+" joined")
-		}
 	}
-	return lines
 }
 
 // catchUps reports what restarted peers have fetched, after the lines about their return.
@@ -127,14 +124,14 @@ func (l *Log) catchUps(peers []watch.PeerView) (lines []string) {
 }
 
 // losses reports each observed fault, and later its recovery.
-func (l *Log) losses(now time.Time, m *watch.Model, peers []watch.PeerView) (lines []string) {
+func (l *Log) losses(now time.Time, m *watch.Model) (lines []string) {
 	var pending []pendingFault
 	for _, p := range l.faults {
 		f := m.FaultNumber(p.number)
 		if f == nil {
 			continue
 		}
-		if now.Sub(p.seenAt) < gatherFor {
+		if now.Sub(p.seenAt) < gatherFor || m.Gathering(f) {
 			pending = append(pending, p)
 			continue
 		}
@@ -146,23 +143,13 @@ func (l *Log) losses(now time.Time, m *watch.Model, peers []watch.PeerView) (lin
 		switch {
 		case f.Trace == "": // The model writes no traces, so there is none to wait for.
 		case f.Traced:
-			lines = append(lines, l.recovery(namesOf(peers, f.Peers), f, m.Aftermath(f)))
+			lines = append(lines, l.recovery(m.FaultSubject(f), f, m.Aftermath(f)))
 		default:
 			pending = append(pending, p)
 		}
 	}
 	l.faults = pending
 	return lines
-}
-
-func namesOf(peers []watch.PeerView, numbers []int) string {
-	var names []string
-	for _, p := range peers {
-		if slices.Contains(numbers, p.Number) {
-			names = append(names, p.Name)
-		}
-	}
-	return strings.Join(names, ", ")
 }
 
 // recovery presents the result of a fault. It adds only the names of the fault's peers, and the trace.
@@ -193,7 +180,6 @@ func (l *Log) rest(now time.Time, state *watch.State) []string {
 	case l.current && !outdated || len(l.faults) > 0 || quiet < l.RestFor:
 		return nil
 	case state.Figures.Meshed:
-		l.begun = true
 		l.current = true
 		l.shape = shape(state)
 		return []string{l.shape + ". " + l.addresses()}

@@ -52,6 +52,7 @@ func (s *story) want(during time.Duration, want ...string) {
 	s.t.Helper()
 	var got []string
 	for end := s.now.Add(during); s.now.Before(end); s.now = s.now.Add(250 * time.Millisecond) {
+		s.model.Flush(s.now)
 		got = append(got, s.log.Look(s.now, s.model)...)
 	}
 	if !slices.Equal(got, want) {
@@ -70,9 +71,16 @@ func TestTheLogRestsOnATrueLine(t *testing.T) {
 		s.want(time.Second)
 	}
 	s.want(5*time.Minute, rest(3))
-	s.join(4)
-	s.join(5)
-	s.want(time.Minute, "peer-4 joined", "peer-5 joined", rest(5))
+	for peer := 4; peer <= 9; peer++ {
+		s.join(peer)
+		s.want(3 * time.Second)
+	}
+	s.want(time.Minute, "6 peers joined", rest(9))
+	for peer := 9; peer > 5; peer-- {
+		s.end(peer, "stop", "goodbye")
+		s.want(3 * time.Second)
+	}
+	s.want(time.Minute, "4 peers left", rest(5))
 	s.end(5, "stop", "goodbye")
 	s.want(250 * time.Millisecond)
 	s.end(4, "stop", "goodbye")

@@ -116,7 +116,7 @@ export class Story {
 function lastFault(store, messages) {
   const faults = store.order.faults.map((n) => store.faults.get(n));
   const last = faults.at(-1);
-  const begins = faults.every((f) => f.kind === "start") && !messages.some((m) => m.at < last?.at);
+  const begins = faults.every((f) => f.kind === "start" && !f.observed) && !messages.some((m) => m.at < last?.at);
   return begins ? null : last;
 }
 

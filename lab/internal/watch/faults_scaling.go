@@ -1,0 +1,75 @@
+package watch
+
+import (
+	"slices"
+	"time"
+
+	"hearsay/lab/internal/fleet"
+)
+
+// One `docker compose up --scale` starts or stops its containers over many seconds, and nothing
+// tells the lab when it has finished. So peers that join one after the other are one fault until
+// its trace is written, and that trace waits for more of them. The same holds for peers that say
+// goodbye. Kills and crashes are not gathered like this, since each has a recovery to be timed.
+
+const (
+	// nextPeerAtLeast is how long a trace waits for the next peer. It allows for a start that takes
+	// Compose a few seconds, and for the second that the lab needs to see it.
+	nextPeerAtLeast = 6 * time.Second
+	// nextPeerFactor times the longest interval so far is the wait on a machine that has proved
+	// slower than that. No wait exceeds traceWithin.
+	nextPeerFactor = 3
+)
+
+// scales reports whether the fault consists of peers that others have started or stopped.
+func (f *Fault) scales() bool { return f.Observed && (f.Kind == fleet.Start || f.Kind == fleet.Stop) }
+
+// stalls reports whether the fault may be only a peer that answered late. That is common while a
+// machine starts many containers.
+func (f *Fault) stalls() bool {
+	return f.Observed && (f.Kind == fleet.Pause || f.Kind == fleet.Resume)
+}
+
+// removes reports whether the fault has ended a peer. All other peers are its survivors.
+func (f *Fault) removes(peer int) bool { return f.deadly() && slices.Contains(f.Peers, peer) }
+
+// gathering reports whether the next peer that joins or leaves would still belong to f.
+func (fl *faultLog) gathering(f *Fault) bool {
+	if !f.scales() || f.Traced || fl.env.now.Sub(f.knownAt) >= traceWithin {
+		return false
+	}
+	for number := f.Number + 1; number <= fl.newest; number++ {
+		if other := fl.at(number); other != nil && other.changesLinks() && !other.stalls() {
+			return false
+		}
+	}
+	return true
+}
+
+// expectsMore reports whether the trace of f must wait for further peers.
+func (fl *faultLog) expectsMore(f *Fault) bool {
+	switch {
+	case !fl.gathering(f):
+		return false
+	case fl.env.now.Sub(f.knownAt) < max(nextPeerAtLeast, nextPeerFactor*f.longestInterval):
+		return true
+	case f.Kind == fleet.Start:
+		return fl.roster.visitedSince(f.at) // A new peer is a visitor until the lab has attached to it.
+	}
+	return fl.roster.someoneIsLeaving()
+}
+
+// noteGathered records that one more peer has joined or left at the given time.
+func (fl *faultLog) noteGathered(f *Fault, at time.Time) {
+	f.longestInterval = max(f.longestInterval, fl.env.now.Sub(f.knownAt))
+	f.gatheredAt = later(f.gatheredAt, at)
+}
+
+// dropNoticesOfRemoved forgets the links that a peer lost before the same fault ended it too.
+func (f *Fault) dropNoticesOfRemoved() {
+	f.notices = slices.DeleteFunc(f.notices, func(n notice) bool { return f.removes(n.peer) })
+	f.lastNoticeAt = time.Time{}
+	for _, n := range f.notices {
+		f.lastNoticeAt = later(f.lastNoticeAt, n.at)
+	}
+}
