@@ -4,6 +4,7 @@ package evidence
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,9 +38,11 @@ const (
 type Scene struct {
 	Test   string
 	Docker client.APIClient
-	Host   string           // The host of the published ports.
-	Select []client.Filters // A container belongs to the test if it matches any of these.
-	Before []Peer           // The peers as they were when the mesh had formed.
+	Host   string            // The host of the published ports. Without it, no traces are kept.
+	Select []client.Filters  // A container belongs to the test if it matches any of these.
+	Before []Peer            // The peers as they were when the mesh had formed.
+	Names  map[string]string // The test's names for containers, by their IDs. It may be nil.
+	Files  map[string][]byte // More files to keep, by their names.
 }
 
 // Report collects the evidence, and returns a text for the test's log. That text also says what could
@@ -89,10 +92,16 @@ func (s Scene) keep(containers []*container.InspectResponse, links string) (stri
 		return "", fmt.Errorf("%w: set %s to a folder that you can write to", err, FolderVariable)
 	}
 	text := "Logs: " + filepath.Join(folder, "*.log") + "\n"
-	errs := []error{os.WriteFile(filepath.Join(folder, "links.txt"), []byte(links), 0o644)}
+	var errs []error
+	if links != "" {
+		errs = append(errs, os.WriteFile(filepath.Join(folder, "links.txt"), []byte(links), 0o644))
+	}
+	for name, content := range s.Files {
+		errs = append(errs, os.WriteFile(filepath.Join(folder, name), content, 0o644))
+	}
 	used := map[string]bool{}
 	for _, c := range containers {
-		name := fileName(nameOf(c))
+		name := fileName(cmp.Or(s.Names[c.ID], nameOf(c)))
 		if used[name] {
 			name += "-" + c.ID
 		}

@@ -30,7 +30,7 @@ type answer[T any] struct {
 // jaegerURL returns the address of a container's Jaeger, or "" if it publishes no such port.
 func (s Scene) jaegerURL(c *container.InspectResponse) string {
 	published := c.NetworkSettings.Ports[jaegerPort]
-	if len(published) == 0 {
+	if len(published) == 0 || s.Host == "" {
 		return ""
 	}
 	return "http://" + net.JoinHostPort(s.Host, published[0].HostPort)

@@ -191,7 +191,7 @@ func (h *Hand) obey(r *Rules) error {
 		if err != nil {
 			return err
 		}
-		drops = append(drops, filter.Drop{From: mac, Share: 1})
+		drops = append(drops, filter.Drop{From: mac, Share: 1, PassARP: r.PassARP})
 	}
 	for _, addresses := range r.CutRanges {
 		if !addresses[0].Is4() || !addresses[1].Is4() {
@@ -204,7 +204,7 @@ func (h *Hand) obey(r *Rules) error {
 		if err != nil {
 			return err
 		}
-		drops = append(drops, filter.Drop{From: mac, Share: share})
+		drops = append(drops, filter.Drop{From: mac, Share: share, PassARP: r.PassARP})
 	}
 	names, err := devices()
 	if err != nil {

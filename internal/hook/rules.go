@@ -33,6 +33,9 @@ type Rules struct {
 	Lossy map[string]float64 `json:"lossy,omitempty"`
 	// CutRanges makes a Hand drop what comes from these IPv4 addresses. Each range has its first and its last address.
 	CutRanges [][2]netip.Addr `json:"cut_ranges,omitempty"`
+	// PassARP exempts ARP from a Hand's Cut and Lossy. Otherwise the kernel's failed look-ups of
+	// addresses outlast the fault by up to a second.
+	PassARP bool `json:"pass_arp,omitempty"`
 }
 
 // maxDelay bounds what a rule may add.

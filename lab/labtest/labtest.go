@@ -1,5 +1,6 @@
 // Package labtest gives Go tests a mesh of real peers to break: processes on this machine, containers, the replicas of a
-// compose project, or containers that Testcontainers started. Each is addressed by its number.
+// compose project, or containers that Testcontainers started. Each is addressed by its number. [Adopt] also takes the
+// containers of your own service, whether or not it uses hearsay.
 //
 //	func TestMain(m *testing.M) {
 //		labtest.Main() // the peers are this test binary in another role
@@ -21,6 +22,7 @@
 package labtest
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -58,12 +60,17 @@ type Mesh struct {
 	Fleet Fleet
 	Watch *Watch
 
-	t   TB
-	log *eventLog
+	t      TB
+	log    *eventLog
+	faults *faultLog
 }
 
 // On is the mesh for another test, such as a subtest: what fails then is that one.
-func (m *Mesh) On(t TB) *Mesh { return &Mesh{Fleet: m.Fleet, Watch: m.Watch, t: t, log: m.log} }
+func (m *Mesh) On(t TB) *Mesh {
+	other := *m
+	other.t = t
+	return &other
+}
 
 type eventLog struct {
 	mu   sync.Mutex
@@ -116,7 +123,7 @@ func begin(t TB, n int, options []Option, start func(docker.Config) (fleet.Fleet
 	if err != nil {
 		t.Fatalf("labtest: %v", err)
 	}
-	m := &Mesh{Watch: w, t: t, log: &eventLog{}}
+	m := &Mesh{Watch: w, t: t, log: &eventLog{}, faults: newFaultLog(t.Logf)}
 	cancel := func() {}
 	t.Cleanup(func() { defer cancel(); m.close() })
 	c := docker.Config{Config: fleet.Config{
@@ -133,8 +140,15 @@ func begin(t TB, n int, options []Option, start func(docker.Config) (fleet.Fleet
 		t.Fatalf("labtest: %v", err)
 	}
 	m.Fleet = f
-	cancel = f.Watch(m.log.add)
-	w.Follow(f)
+	cancel = f.Watch(func(e fleet.Event) {
+		m.log.add(e)
+		m.faults.add(&e)
+	})
+	if containers := m.adopted(); containers != nil {
+		w.Follow(docker.PeersOnly{Fleet: containers})
+	} else {
+		w.Follow(f)
+	}
 	if n > 0 {
 		if err := f.Do(t.Context(), fleet.New(nil, n)); err != nil {
 			t.Fatalf("labtest: %v", err)
@@ -144,23 +158,47 @@ func begin(t TB, n int, options []Option, start func(docker.Config) (fleet.Fleet
 }
 
 func (m *Mesh) close() {
-	if m.t.Failed() {
-		for _, e := range m.Events() {
-			line, _ := json.Marshal(e)
-			m.t.Logf("%s", line)
-		}
+	if m.t.Failed() || m.log.leaked() != "" {
+		m.explain()
 	}
+	m.faults.close()
 	if m.Fleet != nil {
 		if err := m.Fleet.Close(); err != nil {
 			m.t.Logf("labtest: %v", err)
 		}
 	}
 	m.Watch.Close()
-	m.log.mu.Lock()
-	defer m.log.mu.Unlock()
-	if m.log.leak != "" {
-		m.t.Fatalf("labtest: %s", m.log.leak)
+	if leak := m.log.leaked(); leak != "" {
+		m.t.Fatalf("labtest: %s", leak)
 	}
+}
+
+// explain logs what happened in a test that has failed.
+func (m *Mesh) explain() {
+	var events []byte
+	for _, e := range m.Events() {
+		line, _ := json.Marshal(e)
+		events = append(append(events, line...), '\n')
+	}
+	containers := m.adopted()
+	if containers == nil {
+		for line := range bytes.Lines(events) {
+			m.t.Logf("%s", bytes.TrimSpace(line))
+		}
+		return
+	}
+	scene := containers.Evidence()
+	scene.Files = map[string][]byte{"events.jsonl": events}
+	if named, ok := m.t.(interface{ Name() string }); ok {
+		scene.Test = named.Name()
+	}
+	m.t.Logf("\n%s%s", m.faults.timeline(), scene.Report())
+}
+
+func (l *eventLog) leaked() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.leak
 }
 
 func (l *eventLog) add(e fleet.Event) {

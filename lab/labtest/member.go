@@ -30,6 +30,7 @@ func (m *Mesh) Member(name string) (peer int, cfg node.Config) {
 // faults do not affect the test's connections to this address. The address changes when the peer restarts.
 func (m *Mesh) API(peer int) string {
 	m.t.Helper()
+	m.needPeers("API", peer)
 	p, known := fleet.Find(m.Peers(), peer)
 	switch {
 	case !known:

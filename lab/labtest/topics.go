@@ -53,6 +53,7 @@ func (m *Mesh) values(ctx context.Context, peer int) (map[string]string, error) 
 // text means that the topic has no value. It returns how long it waited.
 func (m *Mesh) WaitValue(topic, text string, within time.Duration, peers ...int) time.Duration {
 	m.t.Helper()
+	m.needPeers("wait for a value", peers...)
 	begun := time.Now()
 	for {
 		why := m.otherValue(topic, text, peers)
@@ -89,7 +90,7 @@ func (m *Mesh) otherValue(topic, text string, peers []int) string {
 
 func (m *Mesh) running() (numbers []int) {
 	for _, p := range m.Peers() {
-		if p.Answers() == nil {
+		if !p.NoPeer && p.Answers() == nil {
 			numbers = append(numbers, p.Number)
 		}
 	}

@@ -9,12 +9,13 @@ import (
 	"hearsay/lab/internal/watch"
 )
 
-// Peers are all peers, those that have ended too.
+// Peers are all peers and adopted containers, those that have ended too.
 func (m *Mesh) Peers() []Peer { return m.Fleet.Peers() }
 
 // WaitMeshed waits until the living peers are one mesh, or one on each side of a cut. It returns how long that took.
 func (m *Mesh) WaitMeshed(within time.Duration) time.Duration {
 	m.t.Helper()
+	m.needPeers("wait for a mesh")
 	ctx, cancel := m.within(within)
 	defer cancel()
 	begun := time.Now()
@@ -41,6 +42,7 @@ func (m *Mesh) Say(peer int, text string) (id string) {
 // A peer need not get a value if it has another that may have won: wait for values with WaitValue.
 func (m *Mesh) WaitHeard(id string, within time.Duration) time.Duration {
 	m.t.Helper()
+	m.needPeers("wait for a message")
 	ctx, cancel := m.within(within)
 	defer cancel()
 	begun := time.Now()
@@ -61,6 +63,7 @@ const reportedWithin = 10 * time.Second
 // Heard are the peers that have a message by now, its publisher among them.
 func (m *Mesh) Heard(id string) []int {
 	m.t.Helper()
+	m.needPeers("explain " + id)
 	ctx, cancel := m.within(reportedWithin)
 	defer cancel()
 	var a *watch.Account

@@ -17,4 +17,6 @@ type Drop struct {
 	Share float64 // of its frames that are dropped; 1 is all
 	// Range selects the senders by their first and last IPv4 address, if From is nil.
 	Range [2]netip.Addr
+	// PassARP exempts ARP from a Drop that has From.
+	PassARP bool
 }

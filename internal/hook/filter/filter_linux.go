@@ -2,6 +2,7 @@ package filter
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -25,15 +26,33 @@ import (
 //	}
 const table = "hand"
 
-// Set drops what comes in on these interfaces from some stations, and nothing else.
+// Set drops what comes in on these interfaces from some stations. It also drops the datagrams that go
+// out to a Range, because a station that has just started has no filter of its own yet. TCP needs no
+// such rule, since its handshake fails. A kernel without the egress hook of Linux 5.16 lets them out.
 func Set(devices []string, drops []Drop) error {
+	ranges := slices.DeleteFunc(slices.Clone(drops), func(d Drop) bool { return d.From != nil })
+	err := set(devices, drops, ranges)
+	if len(ranges) > 0 && errors.Is(err, unix.EOPNOTSUPP) {
+		return set(devices, drops, nil)
+	}
+	return err
+}
+
+func set(devices []string, incoming, outgoing []Drop) error {
 	b := newBatch()
 	b.forget()
 	b.newTable()
 	for _, d := range devices {
-		b.newChain(d)
-		for _, drop := range drops {
-			b.dropFrom(d, drop)
+		b.newChain(d, d, unix.NF_NETDEV_INGRESS)
+		for _, drop := range incoming {
+			b.drop(d, drop.match(), drop.Share)
+		}
+		out := d + "/out" // No interface has a slash in its name.
+		if len(outgoing) > 0 {
+			b.newChain(out, d, unix.NF_NETDEV_EGRESS)
+		}
+		for _, drop := range outgoing {
+			b.drop(out, drop.matchOutgoing(), drop.Share)
 		}
 	}
 	return b.send()
@@ -69,30 +88,53 @@ func (b *batch) forget() {
 	b.ask(unix.NFT_MSG_DELTABLE, 0, str(unix.NFTA_TABLE_NAME, table))
 }
 
-func (b *batch) newChain(device string) {
+func (b *batch) newChain(name, device string, hook uint32) {
 	b.ask(unix.NFT_MSG_NEWCHAIN, unix.NLM_F_CREATE,
 		str(unix.NFTA_CHAIN_TABLE, table),
-		str(unix.NFTA_CHAIN_NAME, device),
+		str(unix.NFTA_CHAIN_NAME, name),
 		nest(unix.NFTA_CHAIN_HOOK,
-			num(unix.NFTA_HOOK_HOOKNUM, unix.NF_NETDEV_INGRESS),
+			num(unix.NFTA_HOOK_HOOKNUM, hook),
 			num(unix.NFTA_HOOK_PRIORITY, 0),
 			str(unix.NFTA_HOOK_DEV, device)),
 		str(unix.NFTA_CHAIN_TYPE, "filter"))
 }
 
-// match returns the expressions that select the frames of a Drop.
+// These are offsets in the Ethernet and IPv4 headers.
+const (
+	etherSource, etherType              = 6, 12
+	ipProtocol, ipSource, ipDestination = 9, 12, 16
+)
+
+// match returns the expressions that select the incoming frames of a Drop.
 func (d Drop) match() [][]byte {
-	const etherSource, etherType, ipSource = 6, 12, 12 // offsets in the Ethernet and IPv4 headers
-	if d.From != nil {
-		return [][]byte{load(unix.NFT_PAYLOAD_LL_HEADER, etherSource, 6), compare(unix.NFT_CMP_EQ, d.From)}
+	if d.From == nil {
+		return d.matchRange(ipSource)
 	}
-	return [][]byte{
-		load(unix.NFT_PAYLOAD_LL_HEADER, etherType, 2),
-		compare(unix.NFT_CMP_EQ, binary.BigEndian.AppendUint16(nil, unix.ETH_P_IP)),
-		load(unix.NFT_PAYLOAD_NETWORK_HEADER, ipSource, 4),
+	rule := [][]byte{load(unix.NFT_PAYLOAD_LL_HEADER, etherSource, 6), compare(unix.NFT_CMP_EQ, d.From)}
+	if d.PassARP {
+		rule = append(rule, matchType(unix.NFT_CMP_NEQ, unix.ETH_P_ARP)...)
+	}
+	return rule
+}
+
+// matchOutgoing selects all packets to the Range except TCP. If TCP cannot send locally, it gives a
+// connection up within seconds, which it does not do in a real partition.
+func (d Drop) matchOutgoing() [][]byte {
+	return append(d.matchRange(ipDestination),
+		load(unix.NFT_PAYLOAD_NETWORK_HEADER, ipProtocol, 1),
+		compare(unix.NFT_CMP_NEQ, []byte{unix.IPPROTO_TCP}))
+}
+
+// matchRange selects the IPv4 packets whose address at that offset is in the Range.
+func (d Drop) matchRange(offset uint32) [][]byte {
+	return append(matchType(unix.NFT_CMP_EQ, unix.ETH_P_IP),
+		load(unix.NFT_PAYLOAD_NETWORK_HEADER, offset, 4),
 		compare(unix.NFT_CMP_GTE, d.Range[0].AsSlice()),
-		compare(unix.NFT_CMP_LTE, d.Range[1].AsSlice()),
-	}
+		compare(unix.NFT_CMP_LTE, d.Range[1].AsSlice()))
+}
+
+func matchType(op uint32, protocol uint16) [][]byte {
+	return [][]byte{load(unix.NFT_PAYLOAD_LL_HEADER, etherType, 2), compare(op, binary.BigEndian.AppendUint16(nil, protocol))}
 }
 
 // load reads a field of a header, for the comparisons that follow.
@@ -104,10 +146,9 @@ func load(header, offset, length uint32) []byte {
 		num(unix.NFTA_PAYLOAD_LEN, length))
 }
 
-func (b *batch) dropFrom(device string, d Drop) {
-	rule := d.match()
-	if d.Share < 1 {
-		rule = append(rule, lottery(d.Share)...)
+func (b *batch) drop(chain string, rule [][]byte, share float64) {
+	if share < 1 {
+		rule = append(rule, lottery(share)...)
 	}
 	rule = append(rule, expression("immediate",
 		num(unix.NFTA_IMMEDIATE_DREG, unix.NFT_REG_VERDICT),
@@ -115,7 +156,7 @@ func (b *batch) dropFrom(device string, d Drop) {
 			nest(unix.NFTA_DATA_VERDICT, num(unix.NFTA_VERDICT_CODE, 0 /* NF_DROP */)))))
 	b.ask(unix.NFT_MSG_NEWRULE, unix.NLM_F_CREATE|unix.NLM_F_APPEND,
 		str(unix.NFTA_RULE_TABLE, table),
-		str(unix.NFTA_RULE_CHAIN, device),
+		str(unix.NFTA_RULE_CHAIN, chain),
 		nest(unix.NFTA_RULE_EXPRESSIONS, rule...))
 }
 

@@ -141,6 +141,14 @@ func (p Peer) Answers() error {
 	return nil
 }
 
+// IsPeer returns an error for an adopted container that runs no peer.
+func (p Peer) IsPeer() error {
+	if p.NoPeer {
+		return fmt.Errorf("this needs a hearsay peer, and %s runs none: use the API of its own service", p.Name)
+	}
+	return nil
+}
+
 // typed is the peer in a command. A user's own node goes by its name, since its number differs from the one in that.
 func (p Peer) typed() string {
 	if p.Rootless {

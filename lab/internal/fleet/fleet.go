@@ -97,6 +97,8 @@ type Peer struct {
 	OutOfReach bool `json:"out_of_reach,omitempty"`
 	// Disconnected says that the peer's container is in no network. The lab still sees the peer, through its helper.
 	Disconnected bool `json:"disconnected,omitempty"`
+	// NoPeer says that this is an adopted container in which no hearsay peer runs. Only faults apply to it.
+	NoPeer bool `json:"no_peer,omitempty"`
 	// Rootless says that its kind of peer has no root, as with a user's own nodes.
 	Rootless bool `json:"-"`
 	// API is where this machine reaches its HTTP API; empty if that is not known, or it cannot.

@@ -195,7 +195,8 @@ func (b *Places[R]) Running(number int) (run R, err error) {
 	if !there {
 		return run, fmt.Errorf("there is no peer %d", number)
 	}
-	return b.List[i].Run, b.List[i].Info.Answers()
+	info := b.List[i].Info
+	return b.List[i].Run, cmp.Or(info.IsPeer(), info.Answers())
 }
 
 // Find is the index of a peer in List, or where it would be. The caller holds Mu.

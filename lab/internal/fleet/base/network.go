@@ -102,7 +102,9 @@ func (b *Fleet[R]) proveGroup(ctx context.Context, all []*member) error {
 	return Each(all, len(all), func(m *member) error {
 		var should []*member
 		for _, other := range provers {
-			if other.Number != m.Number && !b.Network.Apart(m.Number, other.Number) {
+			// Other containers need not share a network, and theirs need not carry multicast.
+			bothPeers := !m.NoPeer && !other.NoPeer
+			if bothPeers && other.Number != m.Number && !b.Network.Apart(m.Number, other.Number) {
 				should = append(should, other)
 			}
 		}

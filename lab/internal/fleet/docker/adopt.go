@@ -7,15 +7,17 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/containerd/errdefs"
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 
+	"hearsay/internal/evidence"
 	"hearsay/lab/internal/fleet"
 	"hearsay/lab/internal/fleet/base"
 )
 
-// Adopt returns a fleet of running peers whose containers another program has started, such as Testcontainers. The peers
-// are numbered from 1, in the order of the IDs. Close leaves them running, and ends all network faults.
+// Adopt returns a fleet of running containers that another program has started, such as Testcontainers. They need not be
+// peers. They are numbered from 1, in the order of the IDs. Close leaves them running, and ends all network faults and pauses.
 func Adopt(ctx context.Context, ids ...string) (*Fleet, error) {
 	if len(ids) == 0 {
 		return nil, errors.New("name at least one container to adopt")
@@ -33,10 +35,10 @@ func Adopt(ctx context.Context, ids ...string) (*Fleet, error) {
 	return f, nil
 }
 
-// Adopt adds running containers to a fleet that the function Adopt made, and returns their peers' numbers. A container
+// Adopt adds running containers to a fleet that the function Adopt made, and returns their numbers. A container
 // that the fleet already has keeps its number. If that container was started again, the fleet attaches to its new run.
 func (f *Fleet) Adopt(ctx context.Context, ids ...string) (numbers []int, err error) {
-	if !f.attached || f.project != "" {
+	if !f.IsAdopted() {
 		return nil, errors.New("only a mesh of adopted containers can adopt more")
 	}
 	f.Doing.Lock()
@@ -45,13 +47,19 @@ func (f *Fleet) Adopt(ctx context.Context, ids ...string) (numbers []int, err er
 		return nil, base.ErrClosed
 	}
 	all := slices.Clone(f.adopted)
+	var added []*place
 	for _, name := range ids {
-		c, err := f.runningPeer(ctx, name)
+		c, err := f.adoptable(ctx, name)
 		if err != nil {
-			return nil, err
+			return nil, fmt.Errorf("adopt %q: %w", name, err)
 		}
 		if !slices.Contains(all, c.ID) {
 			all = append(all, c.ID)
+			p, err := f.adoptedPlace(ctx, c, len(all))
+			if err != nil {
+				return nil, fmt.Errorf("adopt %q: %w", name, err)
+			}
+			added = append(added, p)
 		}
 		numbers = append(numbers, slices.Index(all, c.ID)+1)
 		f.noteRestart(c)
@@ -59,28 +67,89 @@ func (f *Fleet) Adopt(ctx context.Context, ids ...string) (numbers []int, err er
 	if len(all) > MaxPeers {
 		return nil, fleet.Cannot("there can be at most %d peers here, and not %d", MaxPeers, len(all))
 	}
-	for i := len(f.adopted); i < len(all); i++ {
-		f.Insert(&place{Key: all[i], Info: fleet.Peer{Number: i + 1, Name: fmt.Sprintf("%s-%d", service, i+1)}})
+	if err := f.chooseSidecar(ctx, added); err != nil {
+		return nil, err
 	}
+	f.Insert(added...)
 	f.adopted = all
 	err = base.Each(f.notAlive(numbers), startsAtOnce, func(p *place) error { return f.join(ctx, p) })
 	return numbers, errors.Join(err, f.admit(ctx))
 }
 
-// runningPeer inspects a container. It returns an error unless a peer runs there.
-func (f *Fleet) runningPeer(ctx context.Context, name string) (*container.InspectResponse, error) {
+// IsAdopted reports whether the function Adopt made the fleet.
+func (f *Fleet) IsAdopted() bool { return f.attached && f.project == "" }
+
+// adoptable inspects a container. It returns an error unless the container runs, and has a network
+// namespace of its own. A filter in the host's namespace would cut the host off.
+func (f *Fleet) adoptable(ctx context.Context, name string) (*container.InspectResponse, error) {
 	in, err := f.docker.ContainerInspect(ctx, name, client.ContainerInspectOptions{})
 	if err != nil {
-		return nil, fmt.Errorf("adopt %q: %w", name, err)
+		return nil, err
 	}
 	c := in.Container
 	if c.State.Status != container.StateRunning {
-		return nil, fmt.Errorf("adopt %q: the container is %s, and must be running", name, c.State.Status)
+		return nil, fmt.Errorf("the container is %s, and must be running", c.State.Status)
 	}
-	if !slices.ContainsFunc(c.Config.Env, func(e string) bool { return strings.HasPrefix(e, "PEER_HTTP=") }) {
-		return nil, fmt.Errorf("adopt %q: the container has no PEER_HTTP, so %s is not an image of hearsay's peer", name, c.Config.Image)
+	if f.endpointOf(c.NetworkSettings.Networks) == nil {
+		return nil, fmt.Errorf("the container has no IPv4 address of its own (its network mode is %q): connect it to a Docker network", c.HostConfig.NetworkMode)
 	}
 	return &c, nil
+}
+
+// adoptedPlace returns the place of a container that is adopted for the first time.
+func (f *Fleet) adoptedPlace(ctx context.Context, c *container.InspectResponse, number int) (*place, error) {
+	isPeer, err := f.runsPeer(ctx, c)
+	kind := service
+	if !isPeer {
+		kind = "container"
+	}
+	return &place{Key: c.ID, Info: fleet.Peer{Number: number, Name: fmt.Sprintf("%s-%d", kind, number), NoPeer: !isPeer}}, err
+}
+
+// runsPeer reports whether a container is of hearsay's image. A client of a peer may have PEER_HTTP too.
+func (f *Fleet) runsPeer(ctx context.Context, c *container.InspectResponse) (bool, error) {
+	if !slices.ContainsFunc(c.Config.Env, func(e string) bool { return strings.HasPrefix(e, "PEER_HTTP=") }) {
+		return false, nil
+	}
+	if c.Path == "/peer" {
+		return true, nil
+	}
+	_, err := f.docker.ContainerStatPath(ctx, c.ID, client.ContainerStatPathOptions{Path: "/peer"})
+	if errdefs.IsNotFound(err) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+// resumeAdopted ends the lab's pauses of adopted containers. The caller holds Doing.
+func (f *Fleet) resumeAdopted() error {
+	if !f.IsAdopted() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), startWithin)
+	defer cancel()
+	return base.Each(f.Present(), startsAtOnce, func(p *place) error {
+		if !p.Run.frozen {
+			return nil
+		}
+		_, err := f.docker.ContainerUnpause(ctx, p.Key, client.ContainerUnpauseOptions{})
+		if err != nil && !errdefs.IsNotFound(err) {
+			return fmt.Errorf("resume %s: %w", p.Info.Name, err)
+		}
+		return nil
+	})
+}
+
+// Evidence describes the adopted containers, so that a failed test can keep their logs.
+func (f *Fleet) Evidence() evidence.Scene {
+	f.Mu.Lock()
+	defer f.Mu.Unlock()
+	scene := evidence.Scene{Docker: f.docker, Names: map[string]string{}}
+	for _, p := range f.List {
+		scene.Select = append(scene.Select, make(client.Filters).Add("id", p.Key))
+		scene.Names[p.Key] = p.Info.Name
+	}
+	return scene
 }
 
 // noteRestart ends the run of a container that was stopped and started again between two of the fleet's polls.

@@ -135,7 +135,9 @@ func (f *Fleet) join(ctx context.Context, p *place) error {
 		return err
 	}
 	r.talk = helper
-	_, err = helper.agent.Do(ctx, hook.Request{Do: hook.DoGo})
+	if !p.Info.NoPeer {
+		_, err = helper.agent.Do(ctx, hook.Request{Do: hook.DoGo})
+	}
 	if err == nil && !f.Network.Whole() {
 		err = r.filter(ctx) // The peer needs its own filter before the others admit it.
 	}

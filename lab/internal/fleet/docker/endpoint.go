@@ -27,6 +27,18 @@ func (f *Fleet) endpointOf(networks map[string]*mobynet.EndpointSettings) *mobyn
 	return endpoint
 }
 
+// endpointsOf returns the endpoints that network faults apply to: all of an adopted container, and
+// otherwise the one of endpointOf.
+func (f *Fleet) endpointsOf(networks map[string]*mobynet.EndpointSettings) (all []*mobynet.EndpointSettings) {
+	for _, name := range slices.Sorted(maps.Keys(networks)) {
+		e := networks[name]
+		if e != nil && e.IPAddress.IsValid() && (f.IsAdopted() || e == f.endpointOf(networks)) {
+			all = append(all, e)
+		}
+	}
+	return all
+}
+
 // reachedAt returns the address at which other hosts reach a listener in a container. It returns "" unless the listener has a
 // fixed port and listens on all addresses.
 func reachedAt(listen string, container netip.Addr) string {
@@ -59,6 +71,9 @@ func (f *Fleet) relocate(ctx context.Context) (moved bool, err error) {
 			continue
 		}
 		p, endpoint := present[i], f.endpointOf(c.NetworkSettings.Networks)
+		further := f.furtherStations(c.NetworkSettings.Networks)
+		moved = moved || !slices.Equal(further, p.Run.further)
+		p.Run.further = further
 		if endpoint == nil && p.Run.station.mac != "" {
 			moved = true
 			p.Run.station = station{} // The engine may give those addresses to another container.

@@ -5,6 +5,7 @@
 //
 //	compose's peers   a helper each: it tells what happens by the peer's API, and filters
 //	adopted peers     the same
+//	other adopted     a helper each, of hearsay's image: it only filters
 //	our own           talk with us by their standard streams, as local ones do; helpers come with the first cut
 //	foreign ones      likewise, in plain lines: see interpreter
 //
@@ -71,6 +72,8 @@ type Fleet struct {
 
 	attached bool     // the containers are not ours: they are compose's, or adopted
 	adopted  []string // the IDs of the adopted containers, in the order of their peers' numbers; under Doing
+	// sidecar is the image of the helpers of adopted containers without a peer. It is zero if there are none.
+	sidecar peerImage
 
 	companions companions
 	unknown    []addressRange // the addresses that no peer hears during a partition; under Doing
@@ -98,7 +101,16 @@ func (f *Fleet) Can(k fleet.FaultKind) error {
 
 func (f *Fleet) Begin(ctx context.Context, all []*place) error {
 	if f.attached {
-		err := base.Each(all, startsAtOnce, func(p *place) error { return f.beginReplica(ctx, p) })
+		atOnce := startsAtOnce
+		if f.IsAdopted() && f.Network.Cut() {
+			// Each must have its filter before the next starts. It may also get the address of a
+			// container that has ended since the last poll, which the others must no longer admit.
+			atOnce = 1
+			if err := f.Obey(ctx); err != nil {
+				return err
+			}
+		}
+		err := base.Each(all, atOnce, func(p *place) error { return f.beginReplica(ctx, p) })
 		return errors.Join(err, f.admit(ctx))
 	}
 	err := base.Each(all, startsAtOnce, func(p *place) error { return f.beginOwn(ctx, p) })
@@ -141,7 +153,7 @@ func (f *Fleet) Close() error {
 	if !first {
 		return nil
 	}
-	mended := f.mend()
+	mended := errors.Join(f.mend(), f.resumeAdopted())
 	err := base.Each(all, startsAtOnce, func(p *place) error {
 		if !f.attached {
 			p.Run.will("stop")

@@ -27,12 +27,13 @@ type run struct {
 	place    *place
 	number   int
 	image    peerImage
-	api      string   // where the peer serves HTTP, in its own namespace
-	keyFile  string   // in its container; empty for an open mesh
-	station  station  // zero while the container is in no network
-	endpoint string   // the engine's ID of its connection to the network
-	talk     *session // with the peer, or with a helper that speaks for it
-	began    bool     // it is ours, and was let begin
+	api      string    // where the peer serves HTTP, in its own namespace
+	keyFile  string    // in its container; empty for an open mesh
+	station  station   // zero while the container is in no network
+	further  []station // in the other networks of an adopted container
+	endpoint string    // the engine's ID of its connection to the network
+	talk     *session  // with the peer, or with a helper that speaks for it
+	began    bool      // it is ours, and was let begin
 	once     sync.Once
 	ending   string // how we end it; empty if we do not
 	released sync.Once
@@ -41,6 +42,9 @@ type run struct {
 
 	startedAt string      // when the engine started the container
 	early     earlyEvents // of its helper
+
+	frozen    bool          // the lab has paused the container, and has not resumed it
+	stopGrace time.Duration // how long `docker stop` waits for the container
 
 	polledEndpoint string // the endpoint at the last check for a restart
 	// foundPaused says that the container was paused when the lab found it. A helper could not talk to
@@ -77,6 +81,7 @@ func (r *run) Prober(ctx context.Context) (*base.Agent, error) {
 // reach the engine's books after the pause.
 func (r *run) Freeze(ctx context.Context) error {
 	docker := r.fleet.docker
+	r.frozen = true // The engine may pause it even if ctx ends the request.
 	if _, err := docker.ContainerPause(ctx, r.place.Key, client.ContainerPauseOptions{}); err != nil {
 		return err
 	}
@@ -104,18 +109,26 @@ func (r *run) Thaw(ctx context.Context) error {
 		}
 	}
 	_, err := r.fleet.docker.ContainerUnpause(ctx, r.place.Key, client.ContainerUnpauseOptions{})
+	r.frozen = r.frozen && err != nil
 	if err == nil && r.foundPaused {
 		return r.fleet.join(ctx, r.place)
 	}
 	return err
 }
 
-// End is base.Run's. A peer that does not stop is killed, which is an error.
+// End is base.Run's. A peer that does not stop is killed, which is an error. A container without a
+// peer is stopped as by `docker stop`: with its own signal, and by a kill after its own timeout.
 func (r *run) End(ctx context.Context, how fleet.FaultKind) error {
 	docker := r.fleet.docker
 	r.will(string(how))
 	within := stopWithin
-	if how == fleet.Stop && !r.fleet.foreign {
+	signal := "SIGTERM"
+	isPeer := !r.place.Info.NoPeer
+	switch {
+	case how == fleet.Stop && !isPeer:
+		within = r.stopGrace
+		signal = ""
+	case how == fleet.Stop && !r.fleet.foreign:
 		within += mesh.LingerFor // The peer may have the last copy.
 	}
 	ctx, cancel := context.WithTimeout(ctx, within+endWithin)
@@ -126,7 +139,7 @@ func (r *run) End(ctx context.Context, how fleet.FaultKind) error {
 		_, err = docker.ContainerKill(ctx, r.place.Key, client.ContainerKillOptions{Signal: "SIGKILL"})
 	} else {
 		patience := int(within.Seconds())
-		_, err = docker.ContainerStop(ctx, r.place.Key, client.ContainerStopOptions{Signal: "SIGTERM", Timeout: &patience})
+		_, err = docker.ContainerStop(ctx, r.place.Key, client.ContainerStopOptions{Signal: signal, Timeout: &patience})
 	}
 	if err != nil && !errdefs.IsNotFound(err) && !errdefs.IsConflict(err) {
 		return err
@@ -134,7 +147,7 @@ func (r *run) End(ctx context.Context, how fleet.FaultKind) error {
 	select {
 	case ended := <-end.Result:
 		r.over(string(how))
-		if how == fleet.Stop && ended.StatusCode == exitKilled {
+		if how == fleet.Stop && isPeer && ended.StatusCode == exitKilled {
 			return fmt.Errorf("%s did not end within %v, and was killed", r.place.Info.Name, within)
 		}
 	case err := <-end.Error:
@@ -191,6 +204,9 @@ func (r *run) locate(ctx context.Context) error {
 			r.keyFile = path
 		}
 	}
+	if r.place.Info.NoPeer {
+		r.withoutPeer(c.Config)
+	}
 	endpoint := r.fleet.endpointOf(c.NetworkSettings.Networks)
 	if endpoint == nil && r.fleet.project == "" {
 		return errors.New("it is in no network")
@@ -204,6 +220,7 @@ func (r *run) locate(ctx context.Context) error {
 		return nil
 	}
 	r.station = stationOf(endpoint)
+	r.further = r.fleet.furtherStations(c.NetworkSettings.Networks)
 	r.endpoint = endpoint.EndpointID
 	r.polledEndpoint = endpoint.EndpointID
 	info := &r.place.Info
@@ -321,9 +338,11 @@ func (r *run) filters() *hook.Rules {
 	for _, other := range f.Present() {
 		loss := f.Network.Loss[other.Info.Number]
 		switch {
-		case other == r.place, other.Run.station.mac == "", f.Network.Apart(number, other.Info.Number):
+		case other == r.place, f.Network.Apart(number, other.Info.Number):
 		case loss > 0 && (f.attached || f.foreign):
-			rules.Lossy[other.Run.station.mac] = float64(loss)
+			for _, s := range other.Run.stations() {
+				rules.Lossy[s.mac] = float64(loss)
+			}
 		}
 	}
 	return rules

@@ -11,15 +11,15 @@ import (
 )
 
 // A new replica links within milliseconds, and its helper takes a second to start. In that time it
-// would carry messages across a partition. So during a partition, the peers of a compose project
-// drop the packets from each address of their network that the lab has not yet accounted for.
+// would carry messages across a partition. So during a partition, compose's peers and adopted
+// containers drop the packets from each address of their networks that the lab has not accounted for.
 
 // addressRange holds the first and the last address of a range.
 type addressRange = [2]netip.Addr
 
 // findUnknown updates f.unknown, and reports whether it has changed. The caller holds Doing.
 func (f *Fleet) findUnknown(ctx context.Context) (changed bool, err error) {
-	if f.project == "" || !f.Network.Cut() {
+	if !f.attached || !f.Network.Cut() {
 		f.unknown = nil
 		return false, nil
 	}
@@ -28,22 +28,31 @@ func (f *Fleet) findUnknown(ctx context.Context) (changed bool, err error) {
 		return false, fmt.Errorf("list the addresses in the peers' network: %w", err)
 	}
 	present := f.Present()
-	var subnet netip.Prefix
+	var subnets []netip.Prefix
 	var known []netip.Addr
 	for _, c := range list.Items {
+		if c.NetworkSettings == nil {
+			continue
+		}
 		watched := slices.ContainsFunc(present, func(p *place) bool { return p.Key == c.ID })
-		if c.NetworkSettings == nil || f.isReplica(c.Labels) && !watched {
+		if !watched && (f.isReplica(c.Labels) || slices.Contains(f.adopted, c.ID)) {
 			continue
 		}
 		for _, e := range c.NetworkSettings.Networks {
 			known = append(known, e.IPAddress, e.Gateway)
 		}
-		if e := f.endpointOf(c.NetworkSettings.Networks); watched && e != nil {
-			subnet = netip.PrefixFrom(e.IPAddress, e.IPPrefixLen)
+		for _, e := range f.endpointsOf(c.NetworkSettings.Networks) {
+			if watched {
+				subnets = append(subnets, netip.PrefixFrom(e.IPAddress, e.IPPrefixLen).Masked())
+			}
 		}
 	}
 	before := f.unknown
-	f.unknown = rangesWithout(subnet, known)
+	f.unknown = nil
+	slices.SortFunc(subnets, netip.Prefix.Compare)
+	for _, subnet := range slices.Compact(subnets) {
+		f.unknown = append(f.unknown, rangesWithout(subnet, known)...)
+	}
 	return !slices.Equal(before, f.unknown), nil
 }
 

@@ -80,6 +80,11 @@ func NewForwardTo(endpoint string, trouble func(string)) (*Forward, error) {
 	return newForward("--faults-to", endpoint, false, trouble)
 }
 
+// NewForwardAs is NewForwardTo for an endpoint that the user has named by another setting.
+func NewForwardAs(setting, endpoint string, trouble func(string)) (*Forward, error) {
+	return newForward(setting, endpoint, false, trouble)
+}
+
 // eachDial replaces gRPC's DNS resolver by one that leaves the look-up to each dial. The name of a
 // stopped container does not resolve, and gRPC would then wait for up to two minutes to ask again.
 // It would also wait for a TXT record, which a name server behind a VPN may never send.
