@@ -87,6 +87,12 @@ func TestFaultsApplyToContainersWithoutAPeer(t *testing.T) {
 	c.waitFor(3, "tcp 1", "tcp 2", "udp 1", "udp 2")
 	c.waitFor(1, "tcp 3")
 
+	// The pause comes first. After a network fault, the kernel would still retransmit for a paused program.
+	m.Pause(1)
+	c.wantDeaf(2, 1)
+	m.Resume(1)
+	c.waitFor(2, "udp 1")
+
 	m.Partition([]int{1, 2}, []int{3})
 	c.wantDeaf(3, 1, 2)
 	c.wantDeaf(1, 3)
@@ -125,10 +131,6 @@ func TestFaultsApplyToContainersWithoutAPeer(t *testing.T) {
 	m.Heal()
 	c.waitFor(2, "udp 1")
 
-	m.Pause(1)
-	c.wantDeaf(2, 1)
-	m.Resume(1)
-	c.waitFor(2, "udp 1")
 	m.Stop(1)
 	require.False(t, c.inspect(1).State.Running)
 	require.Zero(t, c.inspect(1).State.ExitCode, "it must get its own stop signal")
