@@ -30,7 +30,7 @@ func TestTheExampleOfYourOwnContainersFindsAServiceThatDoesNotHeal(t *testing.T)
 	command := func(env []string, args ...string) *exec.Cmd {
 		cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
 		cmd.Dir = module
-		cmd.Env = append(cmd.Environ(), env...)
+		cmd.Env = append(append(cmd.Environ(), "GOWORK="), env...)
 		return cmd
 	}
 	succeed := func(env []string, args ...string) {
@@ -38,10 +38,10 @@ func TestTheExampleOfYourOwnContainersFindsAServiceThatDoesNotHeal(t *testing.T)
 		require.NoError(t, err, "%v:\n%s", args, output)
 	}
 
-	// The checkout's requirements stand in for `go mod tidy`, which would download more modules.
-	write("go.mod", strings.Replace(read("go.mod"), "module hearsay", "module notes", 1))
-	write("go.sum", read("go.sum"))
-	succeed(nil, "go", "mod", "edit", "-require=hearsay@v0.0.0", "-replace=hearsay="+checkout)
+	// A workspace stands in for the page's replace directive, which .ci/install/module tests. It needs
+	// no download, and reuses the packages that are compiled already.
+	succeed(nil, "go", "mod", "init", "notes")
+	succeed(nil, "go", "work", "init", ".", checkout)
 	write("notes_test.go", regexp.MustCompile("(?s)```go\n(.*?)```").FindStringSubmatch(read("docs/your-service.md"))[1])
 
 	service := read("docs/examples/notes/main.go")
