@@ -55,6 +55,7 @@ func set(devices []string, incoming, outgoing []Drop) error {
 			b.drop(out, drop.matchOutgoing(), drop.Share)
 		}
 	}
+	b.newTable() // This changes nothing. Its answer comes after the error of any rule.
 	return b.send()
 }
 
@@ -101,8 +102,8 @@ func (b *batch) newChain(name, device string, hook uint32) {
 
 // These are offsets in the Ethernet and IPv4 headers.
 const (
-	etherSource, etherType              = 6, 12
-	ipProtocol, ipSource, ipDestination = 9, 12, 16
+	etherDestination, etherSource, etherType = 0, 6, 12
+	ipProtocol, ipSource, ipDestination      = 9, 12, 16
 )
 
 // match returns the expressions that select the incoming frames of a Drop.
@@ -117,10 +118,12 @@ func (d Drop) match() [][]byte {
 	return rule
 }
 
-// matchOutgoing selects all packets to the Range except TCP. If TCP cannot send locally, it gives a
-// connection up within seconds, which it does not do in a real partition.
+// matchOutgoing selects the packets to the Range. It leaves out broadcasts, which are also for the
+// sender's own side. It leaves out TCP too, which gives a connection up early if it cannot send locally.
 func (d Drop) matchOutgoing() [][]byte {
 	return append(d.matchRange(ipDestination),
+		load(unix.NFT_PAYLOAD_LL_HEADER, etherDestination, 6),
+		compare(unix.NFT_CMP_NEQ, slices.Repeat([]byte{0xff}, 6)),
 		load(unix.NFT_PAYLOAD_NETWORK_HEADER, ipProtocol, 1),
 		compare(unix.NFT_CMP_NEQ, []byte{unix.IPPROTO_TCP}))
 }
@@ -154,7 +157,8 @@ func (b *batch) drop(chain string, rule [][]byte, share float64) {
 		num(unix.NFTA_IMMEDIATE_DREG, unix.NFT_REG_VERDICT),
 		nest(unix.NFTA_IMMEDIATE_DATA,
 			nest(unix.NFTA_DATA_VERDICT, num(unix.NFTA_VERDICT_CODE, 0 /* NF_DROP */)))))
-	b.ask(unix.NFT_MSG_NEWRULE, unix.NLM_F_CREATE|unix.NLM_F_APPEND,
+	// The answers to hundreds of rules would not fit into the socket's buffer.
+	b.tell(unix.NFT_MSG_NEWRULE, unix.NLM_F_CREATE|unix.NLM_F_APPEND,
 		str(unix.NFTA_RULE_TABLE, table),
 		str(unix.NFTA_RULE_CHAIN, chain),
 		nest(unix.NFTA_RULE_EXPRESSIONS, rule...))
@@ -188,8 +192,13 @@ func lottery(share float64) [][]byte {
 
 // ask adds one request, which the kernel is to answer.
 func (b *batch) ask(kind, flags int, attributes ...[]byte) {
-	b.message(unix.NFNL_SUBSYS_NFTABLES<<8|kind, flags|unix.NLM_F_ACK, unix.NFPROTO_NETDEV, 0, slices.Concat(attributes...))
+	b.tell(kind, flags|unix.NLM_F_ACK, attributes...)
 	b.wait++
+}
+
+// tell adds one request, which the kernel answers only if it fails.
+func (b *batch) tell(kind, flags int, attributes ...[]byte) {
+	b.message(unix.NFNL_SUBSYS_NFTABLES<<8|kind, flags, unix.NFPROTO_NETDEV, 0, slices.Concat(attributes...))
 }
 
 // message adds a netlink header, an nfnetlink header and a body.

@@ -50,6 +50,13 @@ func TestFilter(t *testing.T) {
 	arrives("the addresses around it are cut off", packets, packets)
 	must(Set([]string{"lo"}, []Drop{between("127.0.0.1", "127.0.0.1")}))
 	arrives("its address is cut off", 0, 0)
+	var many []Drop // These are the rules for half of the largest fleet.
+	for i := range 128 {
+		ip := fmt.Sprint("127.0.0.", 128-i)
+		many = append(many, Drop{From: other, Share: 1, PassARP: true}, between(ip, ip))
+	}
+	must(Set([]string{"lo"}, many))
+	arrives("the last of many rules cuts it off", 0, 0)
 	must(Clear())
 	arrives("healed", packets, packets)
 

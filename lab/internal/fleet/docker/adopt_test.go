@@ -97,7 +97,7 @@ func TestFaultsApplyToContainersWithoutAPeer(t *testing.T) {
 	c.wantDeaf(3, 1, 2)
 	c.wantDeaf(1, 3)
 	c.wantDeaf(2, 3)
-	c.waitFor(2, "tcp 1", "udp 1")
+	c.waitFor(2, "tcp 1", "udp 1", "broadcast 1")
 
 	// An engine that hands out the lowest free address swaps those of 1 and 3 here.
 	crossed := c.from(2, 3)

@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"os"
 	"os/signal"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -36,9 +37,14 @@ func main() {
 		}
 		for host := 2; host <= 7; host++ { // The first address is the gateway's.
 			to := fmt.Sprintf("%d.%d.%d.%d:9000", ip[0], ip[1], ip[2], host)
-			go send("udp", to, name)
-			go send("tcp", to, name)
+			go send("udp", to, "udp "+name)
+			go send("tcp", to, "tcp "+name)
 		}
+		broadcast := slices.Clone(ip)
+		for i, bits := range addr.(*net.IPNet).Mask {
+			broadcast[i] |= ^bits
+		}
+		go send("udp", broadcast.String()+":9000", "broadcast "+name)
 	}
 	go func() { log.Fatal(http.ListenAndServe(":8080", http.HandlerFunc(report))) }()
 	<-quit
@@ -63,14 +69,14 @@ func count(what string) {
 	counts[what]++
 }
 
-func send(protocol, to, name string) {
+func send(protocol, to, line string) {
 	for ; ; time.Sleep(100 * time.Millisecond) {
 		conn, err := net.DialTimeout(protocol, to, 300*time.Millisecond)
 		if err != nil {
 			continue
 		}
 		for err == nil {
-			_, err = fmt.Fprintln(conn, protocol, name)
+			_, err = fmt.Fprintln(conn, line)
 			time.Sleep(20 * time.Millisecond)
 		}
 		_ = conn.Close()
