@@ -49,6 +49,7 @@ type Fault struct {
 	adds            bool          // the lab started peers that are new, or that had left
 	gatheredAt      time.Time     // when the last of several peers joined or left; see faults_scaling.go
 	longestInterval time.Duration // the longest time between the lab's learning of two of those peers
+	rests           []rest        // the times in which the trace only waited for the next of those peers
 
 	knownAt time.Time  // when the lab knew that the fault had taken effect; its waits count from then
 	back    []int      // the peers that returned before the lab had timed a recovery without them

@@ -49,7 +49,7 @@ func (fl *faultLog) gathering(f *Fault) bool {
 // expectsMore reports whether the trace of f must wait for further peers.
 func (fl *faultLog) expectsMore(f *Fault) bool {
 	switch {
-	case !fl.gathering(f):
+	case !fl.gathering(f) || fl.env.foreign:
 		return false
 	case fl.env.now.Sub(f.knownAt) < max(nextPeerAtLeast, nextPeerFactor*f.longestInterval):
 		return true
@@ -63,6 +63,30 @@ func (fl *faultLog) expectsMore(f *Fault) bool {
 func (fl *faultLog) noteGathered(f *Fault, at time.Time) {
 	f.longestInterval = max(f.longestInterval, fl.env.now.Sub(f.knownAt))
 	f.gatheredAt = later(f.gatheredAt, at)
+	if n := len(f.rests); n > 0 && f.rests[n-1].until.IsZero() {
+		f.rests[n-1].until = at.Add(-causeSlack)
+	}
+}
+
+// rest is a time in which the mesh had recovered from a fault, whose trace only waited for the next
+// peer. Until is zero if none has followed.
+type rest struct{ from, until time.Time }
+
+// noteRest begins a rest, unless one is going on. Each of the fault's peers leads to at most one.
+func (fl *faultLog) noteRest(f *Fault) {
+	if n := len(f.rests); n == 0 || !f.rests[n-1].until.IsZero() {
+		f.rests = append(f.rests, rest{from: fl.env.now})
+	}
+}
+
+// isRoutine reports whether a dial to the peer far is no reaction to f, because it began during a
+// rest. Peers also replace links without any fault. The lab sees a new peer late, so the first dials
+// of that peer fall into the rest before it.
+func (f *Fault) isRoutine(dial *move, far int) bool {
+	ofNewPeer := slices.Contains(f.Peers, dial.peer) || slices.Contains(f.Peers, far)
+	return slices.ContainsFunc(f.rests, func(r rest) bool {
+		return dial.start.After(r.from) && (r.until.IsZero() || dial.start.Before(r.until) && !ofNewPeer)
+	})
 }
 
 // dropNoticesOfRemoved forgets the links that a peer lost before the same fault ended it too.

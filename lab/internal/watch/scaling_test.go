@@ -138,6 +138,32 @@ func TestOnlyLinksBetweenSurvivorsCountAsHealing(t *testing.T) {
 	}
 }
 
+func TestARoutineDialDuringTheWaitIsNoPartOfTheFault(t *testing.T) {
+	s := newScaling(t, 12)
+	s.leave(12)
+	s.link(s.ms+4, 11, 2)
+	s.pass(3 * time.Second)
+	s.link(s.ms, 1, 5)
+	s.pass(2 * time.Second)
+	s.leave(7)
+	s.link(s.ms+4, 6, 9)
+	s.pass(4 * time.Second)
+	s.link(s.ms, 3, 8)
+	require.Equal(t, []string{"peer-7, peer-12 left: healed in 5.0 s; 2 peers opened new links"}, s.stories())
+	require.ElementsMatch(t, []string{"peer-11 dialled peer-2: linked", "peer-6 dialled peer-9: linked"}, s.steps(stepDial))
+
+	s.join(7)
+	s.pass(5 * time.Second)
+	s.start(s.ms, 12)
+	s.link(s.ms-1000, 12, 3) // The lab has seen this peer late.
+	s.link(s.ms-1000, 12, 4)
+	s.pass(4 * time.Second)
+	s.link(s.ms, 7, 10)
+	s.pass(time.Minute)
+	require.Len(t, s.steps(stepDial), 4)
+	require.NotContains(t, s.steps(stepDial), "peer-7 dialled peer-10: linked")
+}
+
 func TestASlowMachineGetsALongerWait(t *testing.T) {
 	s := newScaling(t, 6)
 	for i, seconds := range []time.Duration{4, 11, 14, 16, 0} {

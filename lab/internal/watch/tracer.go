@@ -70,6 +70,10 @@ func (tr *faultTracer) finishTraces(force bool) (spans []faultSpan) {
 		if !force && !crowded && !tr.traceDue(f) {
 			return false
 		}
+		if !force && !crowded && tr.faults.expectsMore(f) {
+			tr.faults.noteRest(f)
+			return false
+		}
 		result := tr.finalResult(f)
 		spans = append(spans, tr.traceOf(f, result)...)
 		tr.faults.conclude(f, result)
@@ -86,7 +90,7 @@ func (tr *faultTracer) traceDue(f *Fault) bool {
 	switch {
 	case !f.changesLinks() || tr.env.foreign || tr.overdue(f):
 		return true
-	case waited < traceAfter || tr.faults.expectsMore(f):
+	case waited < traceAfter:
 		return false
 	case f.Observed && tr.roster.linkedToUnknown(f.at):
 		return false // That may be a peer of the fault, which has restarted.

@@ -85,8 +85,13 @@ func (tr *faultTracer) movesAfter(f *Fault) (list []move) {
 	for _, x := range tr.moves.list {
 		// Times that come from a status have a resolution of one millisecond.
 		since := !x.end.Before(f.at.Add(-time.Millisecond))
-		doomed := f.removes(x.peer) || x.outcome == dialLinked && f.removes(tr.roster.numberOf(x.far))
-		if since && !doomed && (next == nil || x.start.Before(next.at)) {
+		if !since || next != nil && !x.start.Before(next.at) {
+			continue
+		}
+		far := tr.roster.numberOf(x.far)
+		doomed := f.removes(x.peer) || x.outcome == dialLinked && f.removes(far)
+		routine := x.kind == stepDial && f.isRoutine(&x, far)
+		if !doomed && !routine {
 			list = append(list, x)
 		}
 	}

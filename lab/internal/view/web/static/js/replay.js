@@ -14,6 +14,12 @@ const isHarmless = (fault) => isLeaving(fault) || mends(fault);
 // What a mark is called where its fault's title has no room.
 const shortNames = { kill: "killed", crash: "died", stop: "stopped", start: "started", pause: "paused", resume: "resumed", silence: "out of reach", partition: "cut", isolate: "cut off", heal: "repaired" };
 
+function shortNameOf(fault) {
+  if (isLeaving(fault)) return "left";
+  if (fault.title?.endsWith(" joined")) return "joined";
+  return shortNames[fault.kind] ?? short(fault.kind, 12);
+}
+
 export class Replay extends EventTarget {
   live = true;
   at = 0; // the moment that is shown
@@ -240,7 +246,7 @@ export class Replay extends EventTarget {
     let free = width; // up to here
     for (const [i, { fault, x }] of [...marks.entries()].reverse()) {
       const roomy = x - (marks[i - 1]?.x ?? -Infinity) > 30 * letter;
-      const word = isLeaving(fault) ? "left" : (shortNames[fault.kind] ?? short(fault.kind, 12));
+      const word = shortNameOf(fault);
       for (const text of roomy && nameOfFault(fault).length <= 26 ? [plain(nameOfFault(fault)), word] : [word]) {
         const needs = letter * text.length + 4;
         const left = Math.max(0, Math.min(roomy ? x - 2 : x - needs / 2, free - needs)); // it stays above its mark

@@ -81,8 +81,8 @@ export class Story {
     if (!this.fault || link.state !== "up") return false;
     const known = this.opened?.trace === this.fault.trace && this.opened.links;
     if (known) return known.has(key(link.from, link.to));
-    // The lab may see a peer start only after it has linked.
-    return link.since >= this.fault.at || (this.fault.kind === "start" && this.#hits(link.from, link.to));
+    // The headline of a start counts the links of the new peers, which the lab may see only after they have linked.
+    return this.fault.kind === "start" ? this.#hits(link.from, link.to) : link.since >= this.fault.at;
   }
 
   #hits(a, b) {
