@@ -18,15 +18,15 @@ func TestTheLabTellsOneStoryOfEachScaling(t *testing.T) {
 	t.Parallel()
 	a := startAudit(t, "scale", false)
 	a.scale(firstPeers, 3, "peer-4, peer-5 left")
-	a.scale(3, 14, "11 peers joined")
-	a.scale(14, 6, "8 peers left")
+	a.scale(3, 11, "8 peers joined")
+	a.scale(11, 4, "7 peers left")
 	a.perform(dockerStep{verb: restartLab, socket: true})
-	a.scale(6, 2, "4 peers left")
+	a.scale(4, 2, "peer-3, peer-4 left")
 
 	// The lab makes a new container in place of one that Compose has removed.
 	a.do("exec", "--no-TTY", "lab", "/lab", "scale", "3")
 	eventually(t, patience, "log, page and traces agree", a.checkFaults)
-	a.scale(3, 7, "4 peers joined")
+	a.scale(3, 6, "peer-4, peer-5, peer-6 joined")
 	t.Log(a.labLog())
 }
 
