@@ -59,7 +59,6 @@ func (p *valuePages) begin() {
 		p.reserved = count
 	default:
 		p.indexed = true
-		r.index.Update(log)
 		return
 	}
 	p.copied = r.withOverlay(p.filters, log.Values(p.filters))
@@ -84,7 +83,7 @@ func (p *valuePages) Next(ctx context.Context) (page []Message, err error) {
 // readPage runs on the event loop.
 func (p *valuePages) readPage() []Message {
 	r := p.reading
-	page := r.index.Page(r.shell.Mesh.Log(), p.filters, p.after, valuePage)
+	page := r.shell.Mesh.Log().ValuePage(p.filters, p.after, valuePage)
 	before := p.after
 	p.ended = len(page) < valuePage
 	if !p.ended {

@@ -26,6 +26,14 @@ func (s *selection) selects(topic string, hidden bool) bool {
 	return matches(s.filters, topic, hidden)
 }
 
+// fixedFilters returns the reader's filters, or nil if they can change.
+func (s *selection) fixedFilters() []wire.Filter {
+	if s.changing != nil {
+		return nil
+	}
+	return s.filters
+}
+
 // eachFilter yields the reader's filters.
 func (s *selection) eachFilter(yield func(wire.Filter) bool) {
 	if s.changing == nil {

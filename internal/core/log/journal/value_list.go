@@ -7,6 +7,9 @@ import (
 	"hearsay/internal/core/wire"
 )
 
+// maxPagedCandidates limits a search among the values whose result is read in pages, since each page repeats the search.
+const maxPagedCandidates = 256
+
 // ValueList yields, in pages, the values that matched some filters when it was made. It holds no
 // value, so many slow clients can each have one.
 //
@@ -15,6 +18,7 @@ import (
 type ValueList struct {
 	exact     []wire.Filter // exact has the remaining filters if none has a wildcard.
 	wildcards *filterSet    // wildcards has all filters otherwise.
+	searched  []wire.Filter // searched has them too, if they are few enough for a search.
 
 	after, until uint64 // The remaining values have a revision in (after, until].
 }
@@ -25,6 +29,9 @@ func (g *Log) ListValues(filters []wire.Filter) *ValueList {
 	set := newFilterSet()
 	if slices.ContainsFunc(filters, hasWildcard) {
 		l.wildcards = set
+		if len(filters) <= maxPagedCandidates {
+			l.searched = slices.Clone(filters)
+		}
 	}
 	for _, f := range filters {
 		if set.Add(f) && l.wildcards == nil {
@@ -69,7 +76,7 @@ func (l *ValueList) advance(table *values.Table, take func(*values.Value) bool) 
 	if l.wildcards == nil {
 		return
 	}
-	for _, v := range table.Since(l.after) {
+	for _, v := range table.Candidates(l.after, l.searched, maxPagedCandidates) {
 		if v.Revision > l.until {
 			break
 		}
