@@ -40,7 +40,7 @@ func (c *Client) Join(ctx context.Context, options node.GroupOptions) (*Feed, er
 	}
 	f := c.newFeed(ctx)
 	defer f.silence.Stop()
-	resp, err := c.getWith(f.ctx, "/subscribe", query, http.Header{})
+	resp, err := c.getWith(f.ctx, "/subscribe", query, http.Header{binaryHeader: {onlyBase64}})
 	if err != nil {
 		f.cancel(err)
 		return nil, err

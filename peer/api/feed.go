@@ -121,7 +121,7 @@ func (c *Client) Subscribe(ctx context.Context, options node.ListenOptions) (*Fe
 		stop := c.watchLoad(f.ctx, f.cancel)
 		defer stop()
 	}
-	resp, err := c.getWith(f.ctx, "/subscribe", query, http.Header{confirmHeader: {strconv.FormatBool(options.Confirms)}})
+	resp, err := c.getWith(f.ctx, "/subscribe", query, http.Header{confirmHeader: {strconv.FormatBool(options.Confirms)}, binaryHeader: {onlyBase64}})
 	if err != nil {
 		f.cancel(err)
 		return nil, err
@@ -172,6 +172,7 @@ func (f *Feed) Next() (line Line, err error) {
 	if err != nil || line.ID == "" {
 		return line, err
 	}
+	line.restoreText()
 	if line.TTLMS > 0 {
 		now := time.Now()
 		f.clock.date(&line, now)

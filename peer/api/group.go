@@ -76,7 +76,7 @@ func (s *Server) serveMember(w http.ResponseWriter, r *http.Request, want *strea
 		return
 	}
 	defer worker.Close()
-	out := &streamWriter{ResponseWriter: w, began: time.Now()}
+	out := &streamWriter{ResponseWriter: w, began: time.Now(), onlyBase64: wantsOnlyBase64(r)}
 	defer out.drain()
 	m := &memberStream{server: s, worker: worker, w: out, want: want}
 	defer s.workers.add(w, m)()

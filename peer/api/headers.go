@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"hearsay/internal/core/log/crossing"
+	"hearsay/peer/internal/format/jsonline"
 	"hearsay/peer/node"
 )
 
@@ -45,22 +46,40 @@ func (h Headers) List() []node.Header {
 
 // MarshalJSON writes the keys in their order.
 func (h Headers) MarshalJSON() ([]byte, error) {
-	out := bytes.NewBufferString("{")
-	enc := NewEncoder(out)
+	out := append(make([]byte, 0, 2*len(h.packed)+8), '{')
 	for i, header := range lastOfEach(h.List()) {
 		if i > 0 {
-			out.WriteByte(',')
+			out = append(out, ',')
 		}
-		_ = enc.Encode(header.Key) // Encoding a string into a buffer cannot fail.
-		out.WriteByte(':')
-		_ = enc.Encode(header.Value)
+		out = append(jsonline.AppendString(out, header.Key, NewEncoder), ':')
+		out = jsonline.AppendString(out, header.Value, NewEncoder)
 	}
-	out.WriteByte('}')
-	return out.Bytes(), nil
+	return append(out, '}'), nil
+}
+
+// packPlain packs a short object without escapes and repeated keys, which most headers are. It refuses any other.
+func packPlain(object []byte) (h Headers, ok bool) {
+	var room [512]byte
+	if len(object) > len(room) {
+		return h, false
+	}
+	packed := room[:0]
+	mayRepeat := false
+	size := jsonline.ScanObject(object, func(key, value []byte) {
+		start := len(packed)
+		packed = append(append(packed, key...), 0)
+		mayRepeat = mayRepeat || bytes.Contains(packed[:start], packed[start:])
+		packed = append(append(packed, value...), 0)
+	})
+	return Headers{string(packed)}, size > 0 && size == len(object) && !mayRepeat
 }
 
 // UnmarshalJSON keeps the order of the keys.
 func (h *Headers) UnmarshalJSON(data []byte) error {
+	if plain, ok := packPlain(data); ok {
+		*h = plain
+		return nil
+	}
 	var values map[string]string
 	if err := json.Unmarshal(data, &values); err != nil || values == nil {
 		return err
@@ -105,7 +124,10 @@ func (l *HeaderList) UnmarshalJSON(data []byte) error {
 
 // lastOfEach returns list with only the last header for each key.
 func lastOfEach(list []node.Header) []node.Header {
-	var last []node.Header
+	if len(list) < 2 {
+		return list
+	}
+	last := make([]node.Header, 0, len(list))
 	for i, h := range list {
 		if !slices.ContainsFunc(list[i+1:], func(later node.Header) bool { return later.Key == h.Key }) {
 			last = append(last, h)

@@ -94,7 +94,7 @@ func (want *streamRequest) parseCurrent(query url.Values) error {
 // EventSource misses nothing when it reconnects.
 func (s *Server) stream(response http.ResponseWriter, r *http.Request, want streamRequest) {
 	events := want.events
-	w := &streamWriter{ResponseWriter: response, events: events}
+	w := &streamWriter{ResponseWriter: response, events: events, onlyBase64: wantsOnlyBase64(r)}
 	defer w.drain()
 	release, ok := s.takeStream(w, r)
 	if !ok {

@@ -23,16 +23,20 @@ var bursts = sync.Pool{New: func() any { return new(burst) }}
 // through it, or they would be out of order. The handler must call drain before it returns.
 type streamWriter struct {
 	http.ResponseWriter
-	events bool      // The stream has server-sent events instead of JSON lines.
-	began  time.Time // began is the time from which Message.StreamMS counts.
-	burst  *burst    // burst is nil if nothing was written since the last drain.
+	events     bool      // The stream has server-sent events instead of JSON lines.
+	began      time.Time // began is the time from which Message.StreamMS counts. It is zero in a list of values.
+	onlyBase64 bool      // The client has asked for binary payloads without their text.
+	burst      *burst    // burst is nil if nothing was written since the last drain.
 }
 
 // writeMessage writes m as a JSON line, or as an event whose ID is m's position.
 func (w *streamWriter) writeMessage(m *Message) error {
 	b := w.buffer()
 	b.message = *m
-	if m.TTLMS > 0 {
+	if w.onlyBase64 && m.Base64 != "" {
+		b.message.Text = ""
+	}
+	if m.TTLMS > 0 && !w.began.IsZero() {
 		b.message.StreamMS = time.Since(w.began).Milliseconds()
 	}
 	if w.events {

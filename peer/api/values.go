@@ -1,6 +1,7 @@
 package api
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -78,16 +79,17 @@ func (s *Server) writeValues(ctx context.Context, w http.ResponseWriter, pages g
 	began := time.Now()
 	_ = rc.SetWriteDeadline(began.Add(writeFor))
 	streaming := false
-	enc := newResponseEncoder(w)
-	// The errors of WriteString can be ignored: after a failed write, the next Encode fails too.
-	_, _ = io.WriteString(w, "[")
-	for separator := ""; ; {
+	out := &streamWriter{ResponseWriter: w}
+	defer out.drain()
+	// The errors of these writes can be ignored: after a failed one, the next writeMessage fails too.
+	_, _ = io.WriteString(out, "[")
+	for separator := []byte(nil); ; {
 		page, err := pages.Next(ctx)
 		if err != nil {
 			return err
 		}
 		if len(page) == 0 {
-			_, _ = io.WriteString(w, "]\n")
+			_, _ = io.WriteString(out, "]\n")
 			return nil
 		}
 		for i := range page {
@@ -98,11 +100,11 @@ func (s *Server) writeValues(ctx context.Context, w http.ResponseWriter, pages g
 			if streaming {
 				_ = rc.SetWriteDeadline(time.Now().Add(writeFor))
 			}
-			_, _ = io.WriteString(w, separator)
-			separator = ","
+			_, _ = out.Write(separator)
+			separator = append(separator[:0], ',')
 			value := ToMessageAt(s.node, &page[i])
 			value.Alone = pages.Alone()
-			if err := enc.Encode(value); err != nil {
+			if err := out.writeMessage(&value); err != nil {
 				return err
 			}
 		}
@@ -129,8 +131,31 @@ func (c *Client) Snapshot(ctx context.Context, filters ...string) (Snapshot, err
 	}
 	defer func() { _ = resp.Body.Close() }()
 	snapshot := Snapshot{Alone: resp.Header.Get(valuesHeader) == valuesAlone}
-	if err := json.NewDecoder(resp.Body).Decode(&snapshot.Values); err != nil {
+	if snapshot.Values, err = readValues(resp.Body); err != nil {
 		return Snapshot{}, fmt.Errorf("the values of the peer at %s: %w", c.where(), err)
 	}
 	return snapshot, nil
+}
+
+// readValues reads a JSON list. The layout of writeValues needs no decoder.
+func readValues(body io.Reader) ([]Message, error) {
+	text, err := io.ReadAll(body)
+	if err != nil {
+		return nil, err
+	}
+	list := make([]Message, 0, bytes.Count(text, []byte("\n")))
+	separator := byte('[')
+	for line := range bytes.Lines(text) {
+		if len(list) > 0 && string(line) == "]\n" {
+			return list, nil
+		}
+		list = append(list, Message{})
+		if line[0] != separator || !messageCodec().Parse(line[1:], &list[len(list)-1]) {
+			break
+		}
+		separator = ','
+	}
+	var decoded []Message
+	err = json.Unmarshal(text, &decoded)
+	return decoded, err
 }

@@ -11,7 +11,7 @@ import (
 // none is missing.
 const (
 	requestHeaders = "Cache-Control, Content-Encoding, Content-Type, Idempotency-Key, Last-Event-ID, " +
-		"Traceparent, Tracestate, Baggage, Hearsay-Confirm, Single-Send, Sent-By"
+		"Traceparent, Tracestate, Baggage, Hearsay-Confirm, Hearsay-Binary, Single-Send, Sent-By"
 	responseHeaders = "Last-Event-ID, Batch-Lines, Hearsay-Warning, Hearsay-Values, Hearsay-Stream, Hearsay-Time, " +
 		"Hearsay-Turn, Not-Sampled, Retry-After, Allow, Accept-Encoding"
 )

@@ -27,22 +27,51 @@ func (c *Codec[T]) Append(b []byte, v *T, newEncoder func(io.Writer) *json.Encod
 			b = longer
 			continue
 		}
-		line := bytes.NewBuffer(b)
-		_ = newEncoder(line).Encode(value.Addr().Interface()) // Writing to a buffer cannot fail.
-		b = bytes.TrimSuffix(line.Bytes(), []byte("\n"))
+		b = appendOther(b, value, newEncoder)
 	}
 	return append(b, "}\n"...)
+}
+
+// AppendString appends s as an encoder from newEncoder writes it.
+func AppendString(b []byte, s string, newEncoder func(io.Writer) *json.Encoder) []byte {
+	if longer, ok := appendPlainString(b, s); ok {
+		return longer
+	}
+	return appendEncoded(b, reflect.ValueOf(new(s)), newEncoder)
+}
+
+// appendOther appends a value that is not plain. An object that encodes itself often needs no encoder either.
+func appendOther(b []byte, value reflect.Value, newEncoder func(io.Writer) *json.Encoder) []byte {
+	marshaler, ok := reflect.TypeAssert[json.Marshaler](value.Addr())
+	if !ok {
+		return appendEncoded(b, value.Addr(), newEncoder)
+	}
+	own, _ := marshaler.MarshalJSON() // Append requires that every field can be encoded.
+	if objectSize(own) == len(own) {
+		return append(b, own...)
+	}
+	return appendEncoded(b, reflect.ValueOf(json.RawMessage(own)), newEncoder)
+}
+
+func appendEncoded(b []byte, value reflect.Value, newEncoder func(io.Writer) *json.Encoder) []byte {
+	line := bytes.NewBuffer(b)
+	_ = newEncoder(line).Encode(value.Interface()) // Writing to a buffer cannot fail.
+	return bytes.TrimSuffix(line.Bytes(), []byte("\n"))
+}
+
+func appendPlainString(b []byte, s string) ([]byte, bool) {
+	b = append(b, '"')
+	start := len(b)
+	b = append(b, s...)
+	plain := start+plainPrefix(b[start:]) == len(b)
+	return append(b, '"'), plain
 }
 
 // appendPlain appends value, and reports whether the result is valid without an encoder.
 func appendPlain(b []byte, kind reflect.Kind, value reflect.Value) ([]byte, bool) {
 	switch kind {
 	case reflect.String:
-		b = append(b, '"')
-		start := len(b)
-		b = append(b, value.String()...)
-		plain := start+plainPrefix(b[start:]) == len(b)
-		return append(b, '"'), plain
+		return appendPlainString(b, value.String())
 	case reflect.Bool:
 		return strconv.AppendBool(b, value.Bool()), true
 	case reflect.Int, reflect.Int64:

@@ -137,6 +137,11 @@ func parseDigits(text []byte) (number uint64, digits int) {
 
 // decode reads value from the start of text, and returns its size, or 0 after an error.
 func decode(text []byte, value reflect.Value) (size int) {
+	if unmarshaler, ok := reflect.TypeAssert[json.Unmarshaler](value.Addr()); ok {
+		if size = objectSize(text); size > 0 && unmarshaler.UnmarshalJSON(text[:size]) == nil {
+			return size
+		}
+	}
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	if decoder.Decode(value.Addr().Interface()) != nil {
 		return 0

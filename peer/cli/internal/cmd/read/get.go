@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 
 	"hearsay/peer/api"
@@ -54,18 +55,33 @@ func (c *GetCmd) Run(s *iostreams.Streams) error {
 	case c.JSON:
 		warnOfMissingParts(values, s)
 	}
+	return c.print(values, s.Out)
+}
+
+// print writes the values in batches, since one buffer for all would be copied each time it grows.
+func (c *GetCmd) print(values []api.Message, out io.Writer) error {
+	const batchSize = 256
 	var lines bytes.Buffer
-	enc := api.NewEncoder(&lines)
-	for _, value := range values {
-		if c.JSON {
-			_ = enc.Encode(value) // encoding into a buffer cannot fail
-			continue
+	for batch := range slices.Chunk(values, batchSize) {
+		lines.Reset()
+		for i := range batch {
+			c.format(&lines, &batch[i])
 		}
-		line := display.AppendEscaped(lines.AvailableBuffer(), []byte(value.Topic))
-		line = display.AppendEscaped(append(line, ": "...), value.Payload())
-		lines.Write(append(line, '\n'))
+		if err := iostreams.WriteLines(out, lines.Bytes()); err != nil {
+			return err
+		}
 	}
-	return iostreams.WriteLines(s.Out, lines.Bytes())
+	return nil
+}
+
+func (c *GetCmd) format(lines *bytes.Buffer, value *api.Message) {
+	if c.JSON {
+		display.FormatJSON(lines, value)
+		return
+	}
+	line := display.AppendEscaped(lines.AvailableBuffer(), []byte(value.Topic))
+	line = display.AppendEscaped(append(line, ": "...), value.Payload())
+	lines.Write(append(line, '\n'))
 }
 
 // Values returns the kept values that match the filters. It prints a warning if the peer has no
