@@ -34,3 +34,31 @@ func TestAFeedRestoresTheTextOfABinaryPayload(t *testing.T) {
 		}
 	}
 }
+
+// BenchmarkLargePayloads reads a history of 100 messages of 60 KiB through a client.
+func BenchmarkLargePayloads(b *testing.B) {
+	const count, size = 100, 60 << 10
+	binary := make([]byte, size)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(binary) // It never fails.
+	for name, payload := range map[string][]byte{"text": bytes.Repeat([]byte("x"), size), "binary": binary} {
+		b.Run(name, func(b *testing.B) {
+			n, s := serve(b)
+			for range count {
+				_, err := n.Send(b.Context(), node.Post{Topic: "camera", Text: payload})
+				must(b, err)
+			}
+			for b.Loop() {
+				feed, err := NewClient(s.Addr()).Subscribe(b.Context(), node.ListenOptions{History: true})
+				must(b, err)
+				for read := 0; read < count; {
+					line, err := feed.Next()
+					must(b, err)
+					if len(line.Payload()) == size {
+						read++
+					}
+				}
+				feed.Close()
+			}
+		})
+	}
+}

@@ -61,7 +61,7 @@ func (e escaper) Write(p []byte) (int, error) {
 			continue
 		}
 		r, size := utf8.DecodeRune(p[i:])
-		if unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) {
+		if r != utf8.RuneError && (unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r)) { // A binary payload is mostly RuneError.
 			out = fmt.Appendf(append(out, p[done:i]...), `\u%04x`, r)
 			done = i + size
 		}

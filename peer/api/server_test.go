@@ -26,12 +26,12 @@ import (
 )
 
 // serve starts a node without multicast, and its API.
-func serve(t *testing.T, join ...string) (*node.Node, *Server) {
+func serve(t testing.TB, join ...string) (*node.Node, *Server) {
 	t.Helper()
 	return serveNode(t, node.Config{Name: "ann", Join: join})
 }
 
-func serveNode(t *testing.T, cfg node.Config) (*node.Node, *Server) {
+func serveNode(t testing.TB, cfg node.Config) (*node.Node, *Server) {
 	t.Helper()
 	cfg.Listen, cfg.NoMulticast = nodetest.Addr(t), true
 	n, err := node.Start(cfg)
