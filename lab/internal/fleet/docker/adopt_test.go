@@ -13,7 +13,6 @@ import (
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 	"github.com/stretchr/testify/require"
-	commonpb "go.opentelemetry.io/proto/otlp/common/v1"
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 
 	"hearsay/internal/evidence"
@@ -197,9 +196,7 @@ func TestAFailedTestExplainsItselfAndLeavesTheContainersWhole(t *testing.T) {
 		require.Contains(t, string(log), fmt.Sprint("this is ", number))
 	}
 
-	spans := slices.DeleteFunc(received(), func(s *tracepb.Span) bool {
-		return !slices.ContainsFunc(s.Attributes, isRepair)
-	})
+	spans := received()
 	require.Len(t, spans, 3)
 	require.Equal(t, []string{"isolate 1", "partition 1/2,3", "pause 2"}, []string{spans[0].Name, spans[1].Name, spans[2].Name})
 	require.Less(t, int64(spans[0].StartTimeUnixNano), isolated.UnixNano())
@@ -216,8 +213,6 @@ func TestAFailedTestExplainsItselfAndLeavesTheContainersWhole(t *testing.T) {
 		})
 	})
 }
-
-func isRepair(attribute *commonpb.KeyValue) bool { return attribute.Key == "hearsay.repair" }
 
 func TestPeersAndOtherContainersAreAdoptedTogether(t *testing.T) {
 	testkit.Slow(t)
