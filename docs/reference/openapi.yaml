@@ -128,7 +128,7 @@ paths:
         - $ref: "#/components/parameters/keepalive"
         - {name: name, in: query, description: "List the client under this name among the readers", schema: {type: string}}
         - {name: Hearsay-Confirm, in: header, description: "The client acknowledges messages with `POST /handled`", schema: {type: boolean}}
-        - {name: Hearsay-Binary, in: header, description: "A payload that is not UTF-8 comes only as `base64`, with an empty `text`", schema: {type: string, enum: [base64]}}
+        - {name: Hearsay-Binary, in: header, description: "With the value `base64`, a payload that is not UTF-8 comes only as `base64`, and its `text` is empty", schema: {type: string, enum: [base64]}}
         - {name: consumer_group, in: query, description: "Join this consumer group", schema: {type: string}}
         - {name: share, in: query, description: "The group's members share the work", schema: {type: boolean, default: false}}
         - {name: window, in: query, description: "The maximum number of the member's unacknowledged messages", schema: {type: integer, default: 1024}}
