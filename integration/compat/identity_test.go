@@ -57,6 +57,7 @@ func namesakeRecordsOpen(t *testing.T, writer, reader build) {
 		}
 		return err
 	})
+	boards[0].awaitValueOnDisk(t, `"addr":"`+boards[0].flags[slices.Index(boards[0].flags, "--listen")+1]) // without its own record, it would be a copy
 	boards[0].kill(t)
 	boards[1].kill(t)
 	office.restartAs(t, reader)

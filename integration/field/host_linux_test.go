@@ -44,10 +44,11 @@ func newHost(t *testing.T, name string) *host {
 	return h
 }
 
-// command prepares a program to run on the host. `peer` is on its PATH.
+// command prepares a program to run on the host. `peer` is on its PATH. Its temporary folder is
+// the host's own, or commands would find the peers of other packages' tests there.
 func (h *host) command(ctx context.Context, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "nsenter", append([]string{"--target", h.pid, "--net", "--mount", "--"}, args...)...)
-	cmd.Env = []string{"PATH=" + binDir + ":" + os.Getenv("PATH"), "XDG_RUNTIME_DIR=/run/user"}
+	cmd.Env = []string{"PATH=" + binDir + ":" + os.Getenv("PATH"), "XDG_RUNTIME_DIR=/run/user", "TMPDIR=/run"}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	return cmd
 }

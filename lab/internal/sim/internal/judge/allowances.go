@@ -164,7 +164,7 @@ var (
 	diesWithPublisher = declare(allowance{
 		name: "diesWithPublisher",
 		page: deliveryPage,
-		row:  "A publisher without a data folder crashes",
+		row:  "A Go program without a data folder crashes",
 		told: notTold,
 	})
 
