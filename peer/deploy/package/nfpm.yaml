@@ -75,6 +75,8 @@ contents:
   - {src: docs/examples/minimal/main.go, dst: /usr/share/doc/hearsay/docs/examples/minimal/main.go, file_info: *text}
   - {src: docs/examples/node/node.go, dst: /usr/share/doc/hearsay/docs/examples/node/node.go, file_info: *text}
   - {src: docs/examples/node/node.py, dst: /usr/share/doc/hearsay/docs/examples/node/node.py, file_info: *text}
+  - {src: docs/examples/notes/Dockerfile, dst: /usr/share/doc/hearsay/docs/examples/notes/Dockerfile, file_info: *text}
+  - {src: docs/examples/notes/main.go, dst: /usr/share/doc/hearsay/docs/examples/notes/main.go, file_info: *text}
   - {src: docs/examples/prices.py, dst: /usr/share/doc/hearsay/docs/examples/prices.py, file_info: *text}
   - {src: docs/examples/replay-letters.sh, dst: /usr/share/doc/hearsay/docs/examples/replay-letters.sh, file_info: *text}
   - {src: docs/examples/shop/shop_test.go, dst: /usr/share/doc/hearsay/docs/examples/shop/shop_test.go, file_info: *text}
