@@ -61,8 +61,8 @@ type Forward struct {
 	reported uint64 // how many dropped requests the lab has reported
 }
 
-// NewForward reads the standard variables. Without an endpoint it returns nil. Trouble may be nil; it is told when the
-// collector goes away or returns, and of its first refusal.
+// NewForward reads the standard variables. Without OTEL_EXPORTER_OTLP_ENDPOINT it returns nil. An endpoint for traces
+// takes precedence over that one. Trouble may be nil; it is told when the collector goes away or returns, and of its first refusal.
 func NewForward(trouble func(string)) (*Forward, error) {
 	endpoint := os.Getenv("OTEL_EXPORTER_OTLP_ENDPOINT")
 	if endpoint == "" || strings.EqualFold(os.Getenv("OTEL_SDK_DISABLED"), "true") {
@@ -71,6 +71,10 @@ func NewForward(trouble func(string)) (*Forward, error) {
 	payloads, warning := tracelabel.Allowed(os.Getenv)
 	if warning != "" && trouble != nil {
 		trouble("forwarded " + warning)
+	}
+	const ofTraces = "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT"
+	if specific := strings.TrimSpace(os.Getenv(ofTraces)); specific != "" {
+		return newForward(ofTraces, specific, payloads, trouble)
 	}
 	return newForward("OTEL_EXPORTER_OTLP_ENDPOINT", endpoint, payloads, trouble)
 }

@@ -71,6 +71,16 @@ func TestAnOperatorCanHavePayloadsForwarded(t *testing.T) {
 	}
 }
 
+func TestTheEndpointForTracesTakesPrecedence(t *testing.T) {
+	specific := NewStore()
+	t.Setenv("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT", listen(t, Config{Store: specific}).Endpoint())
+	t.Setenv("OTEL_EXPORTER_OTLP_INSECURE", "false") // The URL's scheme decides.
+	general := forwarded(t, []*tracepb.Span{span(1, 1, "fault")})
+	if len(kept(specific, 1)) != 1 || len(kept(general, 1)) != 0 {
+		t.Errorf("the endpoint for traces has %v, and the general one has %v", kept(specific, 1), kept(general, 1))
+	}
+}
+
 func TestAFaultsTraceWaitsForTheCollector(t *testing.T) {
 	nightly.Long(t)
 	away := listen(t, Config{})
