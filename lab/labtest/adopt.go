@@ -30,7 +30,8 @@ func Adopt(t TB, containerIDs ...string) *Mesh {
 }
 
 // Adopt adds running containers to a mesh that the function [Adopt] made, and returns their numbers. Call it also after you
-// have started a killed or stopped container again yourself. That container keeps its number.
+// have started a killed or stopped container again yourself, so that the present faults apply to it immediately. That container
+// keeps its number.
 func (m *Mesh) Adopt(containerIDs ...string) []int {
 	m.t.Helper()
 	containers := m.adopted()

@@ -134,14 +134,17 @@ func begin(t TB, n int, options []Option, start func(docker.Config) (fleet.Fleet
 	}
 	f, err := start(c)
 	if errors.Is(err, fleet.ErrCannot) && os.Getenv("CI") == "" {
-		t.Skipf("labtest: %v", err)
+		t.Skipf("labtest: %s", fleet.ForTest(err))
 	}
 	if err != nil {
-		t.Fatalf("labtest: %v", err)
+		t.Fatalf("labtest: %s", fleet.ForTest(err))
 	}
 	m.Fleet = f
 	cancel = f.Watch(func(e fleet.Event) {
 		m.log.add(e)
+		if e.Kind == fleet.Faulted && e.Fault.Kind == fleet.Partition {
+			e.Fault = withRealSides(e.Fault, f.Peers())
+		}
 		m.faults.add(&e)
 	})
 	if containers := m.adopted(); containers != nil {

@@ -68,6 +68,21 @@ func (l *timeline) addFault(at time.Time, f *fleet.Fault) (repaired []*outage) {
 	return repaired
 }
 
+// withRealSides returns a copy of a partition whose first group also names those that are in no group.
+func withRealSides(partition *fleet.Fault, all []Peer) *fleet.Fault {
+	named := slices.Concat(partition.Groups...)
+	first := slices.Clone(partition.Groups[0])
+	for _, p := range all {
+		if !slices.Contains(named, p.Number) {
+			first = append(first, p.Number)
+		}
+	}
+	slices.Sort(first)
+	complete := *partition
+	complete.Groups = slices.Concat([][]int{first}, partition.Groups[1:])
+	return &complete
+}
+
 func (l *timeline) open(o *outage) {
 	l.outages = append(l.outages, o)
 	if len(l.outages) > maxOutages {

@@ -66,6 +66,13 @@ func TestANetworkFaultEndsWhenItIsHealedOrReplaced(t *testing.T) {
 	))
 }
 
+func TestAPartitionNamesThoseThatWereLeftOut(t *testing.T) {
+	given := fleet.Split([]int{3}, []int{2})
+	all := []Peer{{Number: 1}, {Number: 2}, {Number: 3}, {Number: 4}}
+	require.Equal(t, "partition 1,3,4/2", withRealSides(&given, all).String())
+	require.Equal(t, "partition 3/2", given.String(), "other watchers share the fault")
+}
+
 func TestALongTimelineShowsItsNewestFaults(t *testing.T) {
 	var events []fleet.Event
 	for range maxOutages + maxPrinted {

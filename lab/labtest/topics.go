@@ -78,7 +78,7 @@ func (m *Mesh) otherValue(topic, text string, peers []int) string {
 	for _, number := range peers {
 		values, err := m.values(m.t.Context(), number)
 		if err != nil {
-			return err.Error()
+			return fleet.ForTest(err)
 		}
 		if values[topic] != text {
 			p, _ := fleet.Find(m.Peers(), number)

@@ -87,7 +87,7 @@ func (m *Mesh) Heard(id string) []int {
 func (m *Mesh) must(what string, err error) {
 	m.t.Helper()
 	if err != nil {
-		m.t.Fatalf("labtest: %s: %v", what, err)
+		m.t.Fatalf("labtest: %s: %s", what, fleet.ForTest(err))
 	}
 }
 
@@ -115,6 +115,7 @@ func (m *Mesh) Pause(peers ...int)  { m.t.Helper(); m.Do(fleet.Of(fleet.Pause, p
 func (m *Mesh) Resume(peers ...int) { m.t.Helper(); m.Do(fleet.Of(fleet.Resume, peers...)) }
 
 // Partition cuts between groups, Isolate between each of some peers and all others. Heal ends all network faults.
+// A peer or container that is in no group joins the first.
 func (m *Mesh) Partition(groups ...[]int) { m.t.Helper(); m.Do(fleet.Split(groups...)) }
 func (m *Mesh) Isolate(peers ...int)      { m.t.Helper(); m.Do(fleet.Of(fleet.Isolate, peers...)) }
 func (m *Mesh) Heal()                     { m.t.Helper(); m.Do(fleet.Of(fleet.Heal)) }

@@ -100,6 +100,9 @@ func (f Fault) Check(all []Peer) error {
 	if len(f.Peers) == 0 && f.Kind != Heal {
 		return fmt.Errorf("%s: no peers given", f.Kind)
 	}
+	if err := f.checkAmount(); err != nil {
+		return err
+	}
 	next := New(all, 1).Peers[0]
 	for _, n := range f.Peers {
 		p, known := Find(all, n)
@@ -113,6 +116,18 @@ func (f Fault) Check(all []Peer) error {
 		if err := f.Kind.fits(p); err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// checkAmount refuses a loss or a delay that no network can have. A Go test passes these as plain numbers.
+func (f Fault) checkAmount() error {
+	isShare := f.Share >= 0 && f.Share <= 1 // NaN is none.
+	switch {
+	case f.Kind == Loss && !isShare:
+		return fmt.Errorf("the share must be from 0 to 1, and is %v: write 0.3 for 30%%", float64(f.Share))
+	case f.Kind == Delay && (f.By.Mean < 0 || f.By.By < 0):
+		return fmt.Errorf("a delay and its jitter cannot be negative, and are %v and %v: write 0 for none", f.By.Mean, f.By.By)
 	}
 	return nil
 }
@@ -134,9 +149,9 @@ func (p Peer) Answers() error {
 	case p.OutOfReach:
 		return fmt.Errorf("%s is out of reach: the network to it is cut, or its machine is down", p.Name)
 	case !p.Alive:
-		return fmt.Errorf("%s has ended (start it again with: lab start %s)", p.Name, p.typed())
+		return fmt.Errorf("%s has ended (start it again with: %w)", p.Name, p.repairBy("start", "Restart"))
 	case p.Paused:
-		return fmt.Errorf("%s is paused and cannot answer (resume it first with: lab resume %s)", p.Name, p.typed())
+		return fmt.Errorf("%s is paused and cannot answer (resume it first with: %w)", p.Name, p.repairBy("resume", "Resume"))
 	}
 	return nil
 }
@@ -147,6 +162,11 @@ func (p Peer) IsPeer() error {
 		return fmt.Errorf("this needs a hearsay peer, and %s runs none: use the API of its own service", p.Name)
 	}
 	return nil
+}
+
+// repairBy advises a command of the lab, or a method of labtest.Mesh, for this peer.
+func (p Peer) repairBy(command, method string) error {
+	return &AdviceError{Command: "lab " + command + " " + p.typed(), Test: fmt.Sprintf("m.%s(%d)", method, p.Number)}
 }
 
 // typed is the peer in a command. A user's own node goes by its name, since its number differs from the one in that.
@@ -180,7 +200,7 @@ func (k FaultKind) fits(p Peer) error {
 
 func (f Fault) checkGroups(all []Peer) error {
 	if len(f.Groups) < 2 {
-		return fmt.Errorf("a partition needs two groups or more: 1,2,3/4,5,6")
+		return fmt.Errorf("a partition needs two groups or more: %w", &AdviceError{Command: "1,2,3/4,5,6", Test: "m.Partition([]int{1, 2}, []int{3})"})
 	}
 	seen := map[int]bool{}
 	for _, g := range f.Groups {

@@ -61,7 +61,11 @@ func (f *Fleet) Adopt(ctx context.Context, ids ...string) (numbers []int, err er
 			}
 			added = append(added, p)
 		}
-		numbers = append(numbers, slices.Index(all, c.ID)+1)
+		number := slices.Index(all, c.ID) + 1
+		if i := slices.Index(numbers, number); i >= 0 {
+			return nil, fmt.Errorf("adopt: one container is named twice, as %q and %q: name each container once", ids[i], name)
+		}
+		numbers = append(numbers, number)
 		f.noteRestart(c)
 	}
 	if len(all) > MaxPeers {

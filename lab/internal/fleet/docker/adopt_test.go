@@ -130,6 +130,27 @@ func TestFaultsApplyToContainersWithoutAPeer(t *testing.T) {
 	m.Heal()
 	c.waitFor(2, "udp 1")
 
+	// The test's own Docker commands come too shortly before each fault for a poll to see them.
+	_, err = c.docker.ContainerKill(t.Context(), c.ids[2], client.ContainerKillOptions{})
+	require.NoError(t, err)
+	m.Restart(3)
+	restart := func() {
+		_, err := c.docker.ContainerRestart(t.Context(), c.ids[2], client.ContainerRestartOptions{Timeout: new(0)})
+		require.NoError(t, err)
+	}
+	restart()
+	m.Loss(1, 3)
+	c.wantDeaf(2, 3)
+	m.Heal()
+	restart()
+	m.Partition([]int{1, 2}, []int{3})
+	c.wantDeaf(3, 1, 2)
+	m.Heal()
+	_, err = c.docker.ContainerPause(t.Context(), c.ids[2], client.ContainerPauseOptions{})
+	require.NoError(t, err)
+	m.Resume(3)
+	c.waitFor(2, "udp 3")
+
 	m.Stop(1)
 	require.False(t, c.inspect(1).State.Running)
 	require.Zero(t, c.inspect(1).State.ExitCode, "it must get its own stop signal")
@@ -159,6 +180,7 @@ func TestAFailedTestExplainsItselfAndLeavesTheContainersWhole(t *testing.T) {
 	t.Setenv("PEER_IMAGE", image(t))
 	guest := c.run(&container.Config{Image: image(t), Cmd: []string{"--interface=lo"}}, nil, "none")
 	require.Contains(t, u.failureOf(func() { labtest.Adopt(u, guest) }), "no IPv4 address of its own")
+	require.Contains(t, u.failureOf(func() { labtest.Adopt(u, c.ids[0], c.ids[1], c.inspect(1).Name) }), "named twice")
 
 	var m *labtest.Mesh
 	require.Empty(t, u.failureOf(func() {
@@ -169,7 +191,7 @@ func TestAFailedTestExplainsItselfAndLeavesTheContainersWhole(t *testing.T) {
 	require.Empty(t, u.failureOf(func() { m.Heal() }))
 	healed := time.Now()
 	require.Empty(t, u.failureOf(func() {
-		m.Partition([]int{1}, []int{2, 3})
+		m.Partition([]int{1}, []int{2}) // The third joins the first group.
 		m.Pause(2)
 	}))
 	for name, step := range map[string]func(){
@@ -186,7 +208,7 @@ func TestAFailedTestExplainsItselfAndLeavesTheContainersWhole(t *testing.T) {
 	}
 	u.end()
 
-	require.Regexp(t, `^\nTimeline:\n.*isolate 1 +until .*\(heal\)\n.*partition 1/2,3 +not repaired\n.*pause 2 +not repaired\n.*\nLogs: .*\n$`, u.log)
+	require.Regexp(t, `^\nTimeline:\n.*isolate 1 +until .*\(heal\)\n.*partition 1,3/2 +not repaired\n.*pause 2 +not repaired\n.*\nLogs: .*\n$`, u.log)
 	for number := 1; number <= 3; number++ {
 		files, err := filepath.Glob(fmt.Sprintf("%s/*/container-%d.log", folder, number))
 		require.NoError(t, err)
@@ -198,13 +220,13 @@ func TestAFailedTestExplainsItselfAndLeavesTheContainersWhole(t *testing.T) {
 
 	spans := received()
 	require.Len(t, spans, 3)
-	require.Equal(t, []string{"isolate 1", "partition 1/2,3", "pause 2"}, []string{spans[0].Name, spans[1].Name, spans[2].Name})
+	require.Equal(t, []string{"isolate 1", "partition 1,3/2", "pause 2"}, []string{spans[0].Name, spans[1].Name, spans[2].Name})
 	require.Less(t, int64(spans[0].StartTimeUnixNano), isolated.UnixNano())
 	require.WithinRange(t, time.Unix(0, int64(spans[0].EndTimeUnixNano)), isolated, healed)
 
 	require.False(t, c.inspect(2).State.Paused)
 	c.waitFor(1, "udp 2", "udp 3")
-	c.waitFor(2, "udp 1")
+	c.waitFor(2, "udp 1", "udp 3")
 	testkit.Eventually(t, time.Minute, "the sidecars are gone", func() bool {
 		all, err := c.docker.ContainerList(t.Context(), client.ContainerListOptions{All: true})
 		require.NoError(t, err)

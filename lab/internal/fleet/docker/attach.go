@@ -47,10 +47,11 @@ func (f *Fleet) attach(ctx context.Context) error {
 		return fmt.Errorf("the compose project %q has no container of a service %q; %s", f.project, service, start)
 	case f.project != "":
 	case len(running) == 0:
-		return fmt.Errorf("no compose project with a service %q runs here; %s. Or have the lab start containers itself, with --own", service, start)
+		return fmt.Errorf("no compose project with a service %q runs here; %s. Or have the lab start containers itself, with %w", service, start, ownContainers())
 	case len(running) > 1:
 		slices.Sort(running)
-		return fmt.Errorf("several compose projects run here: name one with --project: %s", strings.Join(running, ", "))
+		how := &fleet.AdviceError{Command: "with --project", Test: "in labtest.Attach"}
+		return fmt.Errorf("several compose projects run here: name one %w: %s", how, strings.Join(running, ", "))
 	default:
 		f.project = running[0]
 		found = slices.DeleteFunc(found, func(c replica) bool { return c.project != f.project })

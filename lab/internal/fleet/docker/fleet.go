@@ -93,11 +93,17 @@ func (f *Fleet) Can(k fleet.FaultKind) error {
 	if k == fleet.Delay && f.foreign {
 		return fleet.Cannot("the lab delays only hearsay's peers")
 	}
-	if k == fleet.Delay && f.noDelay != "" {
-		return fleet.Cannot("delay of compose's containers: %s. Containers that the lab starts can be delayed anywhere (--own), and so can local peers", f.noDelay)
+	if k != fleet.Delay || f.noDelay == "" {
+		return nil
 	}
-	return nil
+	if f.IsAdopted() {
+		return fleet.Cannot("delay of adopted containers: %s. Run the test on a Docker host that has netem, or use Loss or Pause", f.noDelay)
+	}
+	return fleet.Cannot("delay of compose's containers: %s. Containers that the lab starts can be delayed anywhere (%w), and so can local peers", f.noDelay, ownContainers())
 }
+
+// ownContainers says how to have the lab start containers itself.
+func ownContainers() error { return &fleet.AdviceError{Command: "--own", Test: "labtest.Containers"} }
 
 func (f *Fleet) Begin(ctx context.Context, all []*place) error {
 	if f.attached {

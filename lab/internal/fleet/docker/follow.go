@@ -34,9 +34,13 @@ func (f *Fleet) followEngine(ctx context.Context) {
 // followReplicas makes the places match the containers. After an error, the next poll retries.
 func (f *Fleet) followReplicas(ctx context.Context) {
 	found, err := f.replicas(ctx)
-	if err != nil {
-		return
+	if err == nil {
+		_ = f.match(ctx, found) // It has reported its errors as events.
 	}
+}
+
+// match makes the places match these containers. It returns why it could not attach to some. The caller holds Doing.
+func (f *Fleet) match(ctx context.Context, found []replica) error {
 	present := f.Present()
 	_ = base.Each(present, len(present), func(p *place) error {
 		var c replica
@@ -46,8 +50,9 @@ func (f *Fleet) followReplicas(ctx context.Context) {
 		return p.Run.follow(ctx, c)
 	})
 	f.stale = f.stale || len(f.Present()) < len(present)
-	_ = f.joinRunning(ctx, found) // It has reported its errors as events.
+	err := f.joinRunning(ctx, found)
 	f.followReconnects(ctx)
+	return err
 }
 
 // follow compares a living run with its container, which is zero if it was removed.

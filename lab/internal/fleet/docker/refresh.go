@@ -1,0 +1,68 @@
+package docker
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/containerd/errdefs"
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/client"
+
+	"hearsay/lab/internal/fleet"
+	"hearsay/lab/internal/fleet/base"
+)
+
+// Do implements fleet.Fleet. A test may have killed, paused or restarted an adopted container since
+// the last poll, so a fault first asks the engine for their state.
+func (f *Fleet) Do(ctx context.Context, fault fleet.Fault) error {
+	if f.IsAdopted() {
+		if err := f.refresh(ctx, slices.Concat(fault.Peers, slices.Concat(fault.Groups...))); err != nil {
+			return err
+		}
+	}
+	return f.Fleet.Do(ctx, fault)
+}
+
+// refresh makes the places match the adopted containers. A running container that the fleet cannot
+// attach to is an error only if its number is needed.
+func (f *Fleet) refresh(ctx context.Context, needed []int) error {
+	f.Doing.Lock()
+	defer f.Doing.Unlock()
+	if f.Closed() {
+		return base.ErrClosed
+	}
+	found, err := f.inspectAdopted(ctx)
+	if err != nil {
+		return err
+	}
+	if err = f.match(ctx, found); err == nil {
+		return nil
+	}
+	for _, p := range f.notAlive(needed) {
+		if slices.ContainsFunc(found, func(c replica) bool { return c.container == p.Key && c.alive() }) {
+			return fmt.Errorf("%s runs again, but the lab cannot attach to it (%w): repair that, and call m.Adopt", p.Info.Name, err)
+		}
+	}
+	return nil
+}
+
+// inspectAdopted returns the adopted containers that still exist. It does not use the engine's list,
+// which can still show a container as running when `docker kill` has returned. The caller holds Doing.
+func (f *Fleet) inspectAdopted(ctx context.Context) (found []replica, err error) {
+	for i, id := range f.adopted {
+		in, err := f.docker.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
+		if errdefs.IsNotFound(err) {
+			continue
+		}
+		if err != nil {
+			return nil, fmt.Errorf("ask the engine for the state of container %d: %w", i+1, err)
+		}
+		c := in.Container
+		found = append(found, f.replicaOf(&container.Summary{
+			ID: id, State: c.State.Status, Status: fmt.Sprintf("Exited (%d)", c.State.ExitCode),
+			NetworkSettings: &container.NetworkSettingsSummary{Networks: c.NetworkSettings.Networks},
+		}, i+1))
+	}
+	return found, nil
+}
