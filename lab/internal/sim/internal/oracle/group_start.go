@@ -14,6 +14,9 @@ type groupNews struct {
 // group, it has written one.
 func (m *Machine) Admit() {
 	m.hasAdmitted = true
+	if m.groupFrom > len(m.oracle.events) {
+		m.groupStart = &Message{publisher: m, sentAt: m.oracle.now()}
+	}
 	m.groupFrom = min(m.groupFrom, len(m.oracle.events))
 	m.groupNews.before = min(m.groupNews.before, len(m.oracle.events))
 	m.shareGroupStart()

@@ -51,7 +51,8 @@ type Machine struct {
 	// groupNews describes the last time that another peer lowered groupFrom.
 	groupNews groupNews
 
-	hasAdmitted bool // The peer has ever admitted a member of the group.
+	groupStart  *Message // The value with which the peer has started the group, or nil.
+	hasAdmitted bool     // The peer has ever admitted a member of the group.
 
 	// acquainted has the machines that this one has reached for long enough to learn all about them.
 	acquainted map[*Machine]bool

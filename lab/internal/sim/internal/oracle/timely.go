@@ -61,6 +61,9 @@ func (r *Reader) mayHaveBegunWithValue(m *Message) bool {
 		sameRun := v.publisher == m.publisher && m.publisher.hasRunSince(v.sentAt)
 		return sameRun && v.sentAt <= m.sentAt && v.sentAt < o.restoredUntil
 	}
+	if start := m.publisher.groupStart; start != nil && inDoubt(start) {
+		return true
+	}
 	return slices.ContainsFunc(o.topics, func(t *topic) bool { return slices.ContainsFunc(t.writes, inDoubt) })
 }
 
