@@ -41,6 +41,7 @@ func (a *audit) scale(from, to int, title string) {
 		step.peers = append(step.peers, peer)
 	}
 	before := len(a.said)
+	logged := a.labLog()
 	a.perform(step)
 
 	state, err := a.lab.state()
@@ -52,7 +53,7 @@ func (a *audit) scale(from, to int, title string) {
 	require.Len(a.t, faults, 1, a.labLog())
 	require.Equal(a.t, title, faults[0].Title)
 	require.Equal(a.t, step.peers, faults[0].Peers)
-	require.Equal(a.t, 1, strings.Count(a.labLog(), title+"\n"), a.labLog())
+	require.Equal(a.t, 1, strings.Count(strings.TrimPrefix(a.labLog(), logged), title+"\n"), a.labLog())
 	eventually(a.t, patience, "the trace has the true new links", func() error { return a.checkDials(step, faults[0]) })
 }
 

@@ -50,6 +50,8 @@ type Fault struct {
 	gatheredAt      time.Time     // when the last of several peers joined or left; see faults_scaling.go
 	longestInterval time.Duration // the longest time between the lab's learning of two of those peers
 	rests           []rest        // the times in which the trace only waited for the next of those peers
+	draft           *draft        // the result and the trace during such a rest; otherwise nil
+	unmet           []string      // the IDs of those peers that the lab knew only from their neighbors' links
 
 	knownAt time.Time  // when the lab knew that the fault had taken effect; its waits count from then
 	back    []int      // the peers that returned before the lab had timed a recovery without them
@@ -84,6 +86,14 @@ type lostEnd struct {
 type notice struct {
 	peer int
 	lostLink
+}
+
+// result returns the fault's result, or nil while the mesh is still recovering.
+func (f *Fault) result() *Aftermath {
+	if f.draft != nil {
+		return &f.draft.result
+	}
+	return f.outcome
 }
 
 // take notes that a neighbor has noticed the fault.

@@ -263,6 +263,7 @@ func (fl *faultLog) awaitEffect(f *Fault) {
 // system's fault has no result, and is written immediately, so the lab keeps timing that recovery.
 func (fl *faultLog) conclude(f *Fault, result Aftermath) {
 	f.Traced = true
+	f.draft = nil
 	f.concludedAt = fl.env.now
 	if f.scales() {
 		fl.noteEvent(f, fl.env.now)

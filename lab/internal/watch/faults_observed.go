@@ -53,9 +53,7 @@ func (fl *faultLog) extendObserved(p *place, how fleet.FaultKind, at time.Time) 
 	if f.scales() {
 		fl.noteGathered(f, at)
 	}
-	f.Peers = slices.Compact(slices.Sorted(slices.Values(append(f.Peers, p.Number))))
-	f.What = fl.observedText(how, f.Peers)
-	f.Title = fl.title(f, f.Peers)
+	fl.addPeer(f, p)
 	f.at = earlier(f.at, at)
 	f.At = millis(f.at)
 	f.hitRoot = fl.hitsRoot(f)
@@ -66,8 +64,15 @@ func (fl *faultLog) extendObserved(p *place, how fleet.FaultKind, at time.Time) 
 	f.Cut = f.network.Cut()
 	fl.noteReturn(f)
 	fl.markLost(f)
-	fl.faults.touch(f.Number)
 	return f
+}
+
+// addPeer makes p one of the peers of an observed fault.
+func (fl *faultLog) addPeer(f *Fault, p *place) {
+	f.Peers = slices.Compact(slices.Sorted(slices.Values(append(f.Peers, p.Number))))
+	f.What = fl.observedText(f.Kind, f.Peers)
+	f.Title = fl.title(f, f.Peers)
+	fl.faults.touch(f.Number)
 }
 
 // observedText returns Fault.What for a fault that the lab did not inject.

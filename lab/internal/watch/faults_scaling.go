@@ -2,6 +2,8 @@ package watch
 
 import (
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"hearsay/lab/internal/fleet"
@@ -13,9 +15,12 @@ import (
 // goodbye. Kills and crashes are not gathered like this, since each has a recovery to be timed.
 
 const (
-	// nextPeerAtLeast is how long a trace waits for the next peer. It allows for a start that takes
+	// nextJoinAtLeast is how long a trace waits for the next new peer. It allows for a start that takes
 	// Compose a few seconds, and for the second that the lab needs to see it.
-	nextPeerAtLeast = 6 * time.Second
+	nextJoinAtLeast = 6 * time.Second
+	// nextGoodbyeAtLeast is shorter, because Compose signals all its containers at once. So the stops
+	// that a person types one after the other are separate faults.
+	nextGoodbyeAtLeast = 2 * time.Second
 	// nextPeerFactor times the longest interval so far is the wait on a machine that has proved
 	// slower than that. No wait exceeds traceWithin.
 	nextPeerFactor = 3
@@ -48,21 +53,24 @@ func (fl *faultLog) gathering(f *Fault) bool {
 
 // expectsMore reports whether the trace of f must wait for further peers.
 func (fl *faultLog) expectsMore(f *Fault) bool {
+	waited := fl.env.now.Sub(f.knownAt)
 	switch {
 	case !fl.gathering(f) || fl.env.foreign:
 		return false
-	case fl.env.now.Sub(f.knownAt) < max(nextPeerAtLeast, nextPeerFactor*f.longestInterval):
+	case waited < nextPeerFactor*f.longestInterval:
 		return true
 	case f.Kind == fleet.Start:
-		return fl.roster.visitedSince(f.at) // A new peer is a visitor until the lab has attached to it.
+		// A new peer is a visitor until the lab has attached to it.
+		return waited < nextJoinAtLeast || fl.roster.visitedSince(f.at)
 	}
-	return fl.roster.someoneIsLeaving()
+	return waited < nextGoodbyeAtLeast || fl.roster.someoneIsLeaving()
 }
 
 // noteGathered records that one more peer has joined or left at the given time.
 func (fl *faultLog) noteGathered(f *Fault, at time.Time) {
 	f.longestInterval = max(f.longestInterval, fl.env.now.Sub(f.knownAt))
 	f.gatheredAt = later(f.gatheredAt, at)
+	f.draft = nil
 	if n := len(f.rests); n > 0 && f.rests[n-1].until.IsZero() {
 		f.rests[n-1].until = at.Add(-causeSlack)
 	}
@@ -72,8 +80,16 @@ func (fl *faultLog) noteGathered(f *Fault, at time.Time) {
 // peer. Until is zero if none has followed.
 type rest struct{ from, until time.Time }
 
+// draft is the result and the trace of a fault as they were when the mesh came to rest. They stand
+// unless the fault gains a peer, so nothing else that happens during the wait changes them.
+type draft struct {
+	result Aftermath
+	spans  []faultSpan
+}
+
 // noteRest begins a rest, unless one is going on. Each of the fault's peers leads to at most one.
-func (fl *faultLog) noteRest(f *Fault) {
+func (fl *faultLog) noteRest(f *Fault, d *draft) {
+	f.draft = d
 	if n := len(f.rests); n == 0 || !f.rests[n-1].until.IsZero() {
 		f.rests = append(f.rests, rest{from: fl.env.now})
 	}
@@ -86,6 +102,41 @@ func (f *Fault) isRoutine(dial *move, far int) bool {
 	ofNewPeer := slices.Contains(f.Peers, dial.peer) || slices.Contains(f.Peers, far)
 	return slices.ContainsFunc(f.rests, func(r rest) bool {
 		return dial.start.After(r.from) && (r.until.IsZero() || dial.start.Before(r.until) && !ofNewPeer)
+	})
+}
+
+// beganFor returns when a fault began for the peer with that ID. Peers that leave one after the
+// other each have their own beginning, so that the pauses between them do not count as recovery.
+func (fl *faultLog) beganFor(f *Fault, id string) time.Time {
+	if !f.scales() {
+		return f.at
+	}
+	began := fl.roster.endOf(id)
+	for _, n := range f.notices {
+		if n.far == id {
+			began = earlier(began, n.at)
+		}
+	}
+	return later(f.at, began)
+}
+
+// countUnmet adds a peer that the lab knows only from a neighbor's link to the peers that are joining
+// or leaving at that time. A container that runs for a second may end before the lab has found it.
+func (fl *faultLog) countUnmet(how fleet.FaultKind, id, name string, at time.Time) {
+	digits, isReplica := strings.CutPrefix(name, "peer-")
+	number, err := strconv.Atoi(digits)
+	if fl.env.cfg.Own || fl.roster.numberOf(id) != 0 || !isReplica || err != nil || number >= fleet.FirstVisitor {
+		return
+	}
+	fl.openFaults(func(f *Fault) {
+		if !f.scales() || f.Kind != how || at.Before(f.at.Add(-causeSlack)) || slices.Contains(f.Peers, number) {
+			return
+		}
+		if p := fl.roster.placeOrNew(number); p != nil && !p.Alive {
+			fl.addPeer(f, p)
+			f.unmet = append(f.unmet, id)
+			f.draft = nil
+		}
 	})
 }
 

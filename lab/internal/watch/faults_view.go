@@ -104,8 +104,8 @@ func (fl *faultLog) overtaken(f *Fault) bool {
 // aftermath returns the result of a fault. Until that is final, it lacks what faultTracer.aftermath
 // takes from the steps of the recovery.
 func (fl *faultLog) aftermath(f *Fault) Aftermath {
-	if f.outcome != nil {
-		return *f.outcome
+	if result := f.result(); result != nil {
+		return *result
 	}
 	a := Aftermath{Kind: f.Kind, Peers: len(f.Peers), Cut: f.Cut, WasCut: f.wasCut, Paused: f.paused, Severed: f.severed, Recovery: f.Recovery}
 	a.observed = f.Observed

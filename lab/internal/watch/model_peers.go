@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/internal/peertime"
 	"hearsay/lab/internal/fleet"
 	"hearsay/peer/node"
@@ -173,6 +174,7 @@ func (m *Model) topologyChanged(at time.Time) {
 func (m *Model) checkWhole() {
 	isNews := !m.topology.hasFormed() || m.faults.recovering()
 	if isNews && m.topology.flaw() == "" {
+		m.roster.noteWhole()
 		m.topology.noteWhole()
 		m.faults.noteWhole(m.topology.lastChange())
 	}
@@ -209,9 +211,32 @@ func (m *Model) Status(question Asked, s *node.Status) {
 	m.env.learnRetention(&s.Messages)
 	m.steady.count(p, Counters{s.Messages.Delivered, s.Messages.Duplicates, s.Announce.Sent})
 	m.reconcile(p, question.at, s.Links, s.EndedLinks)
+	m.countUnmet(question.at, s)
 	m.checkWhole() // The status says how many links the peer should have, which affects whether the mesh counts as healthy.
 	m.noteBackfill(p, question.at, s)
 	m.steady.update(question.at)
+}
+
+// countUnmet tells the faultLog which peers have linked with a peer, or have said goodbye to it.
+func (m *Model) countUnmet(asked time.Time, s *node.Status) {
+	for i := range s.Links {
+		l := &s.Links[i]
+		m.faults.countUnmet(fleet.Start, l.ID, l.Name, linkedAt(l, asked))
+	}
+	for _, l := range s.EndedLinks {
+		if l.Reason == wire.ReasonGoodbye {
+			m.faults.countUnmet(fleet.Start, l.ID, l.Name, endedAt(l, asked)) // The link may have begun after the last status.
+			m.faults.countUnmet(fleet.Stop, l.ID, l.Name, endedAt(l, asked))
+		}
+	}
+}
+
+func linkedAt(l *node.LinkStatus, asked time.Time) time.Time {
+	return peertime.Of(l.Since, asked.Add(-time.Duration(l.SinceMS)*time.Millisecond))
+}
+
+func endedAt(l node.EndedLink, asked time.Time) time.Time {
+	return peertime.Of(l.At, asked.Add(-time.Duration(l.AgoMS)*time.Millisecond))
 }
 
 // reconcile updates the link ends of p to match its status.
@@ -226,7 +251,7 @@ func (m *Model) reconcile(p *place, asked time.Time, links []node.LinkStatus, en
 			if slices.ContainsFunc(p.lost.list, func(lost lostLink) bool { return lost.far == l.ID && !lost.at.Before(asked) }) {
 				continue
 			}
-			m.linkUp(p, l.ID, l.Dir == "out", peertime.Of(l.Since, asked.Add(-time.Duration(l.SinceMS)*time.Millisecond)))
+			m.linkUp(p, l.ID, l.Dir == "out", linkedAt(l, asked))
 			if e = p.ends[l.ID]; e == nil {
 				continue
 			}
@@ -247,7 +272,7 @@ func (m *Model) reconcile(p *place, asked time.Time, links []node.LinkStatus, en
 func lastEnd(ended []node.EndedLink, far string, asked time.Time) (reason string, at time.Time) {
 	for _, l := range slices.Backward(ended) {
 		if l.ID == far {
-			return string(l.Reason), peertime.Of(l.At, asked.Add(-time.Duration(l.AgoMS)*time.Millisecond))
+			return string(l.Reason), endedAt(l, asked)
 		}
 	}
 	return "", asked

@@ -24,6 +24,7 @@ type place struct {
 	caughtUp string // see PeerView.CaughtUp
 
 	left               bool // the last run shut down gracefully, and no restart is expected
+	joining            bool // the mesh has not been whole since the lab learned of the current run
 	startedUnreachable bool // the peer was deliberately started so that it cannot be dialled
 	dialBackFailed     bool // another peer dialled this peer back, and got no answer
 }

@@ -29,7 +29,7 @@ type Aftermath struct {
 	final     bool // The lab waits for nothing more.
 	observed  bool // The lab did not inject the fault.
 
-	relinkedMS float64 // the time from the fault until the last new link
+	relinkedMS float64 // the longest time from the loss of a peer until a new link
 	linksLeft  int     // how many links the mesh has
 	ownLinks   int     // how many links the affected peers have
 	overtaken  bool    // another fault began before the mesh was whole, or has removed the returned peers

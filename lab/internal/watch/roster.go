@@ -210,13 +210,21 @@ func (ros *roster) someoneIsLeaving() bool {
 	return false
 }
 
+// endOf returns when the run with that peer ID ended. It is zero if the run lives, or is unknown.
+func (ros *roster) endOf(id string) time.Time {
+	ref := ros.runs[id]
+	if p := ros.known(ref.number); p != nil {
+		if i := slices.IndexFunc(p.runs, func(r run) bool { return r.number == ref.run }); i >= 0 {
+			return p.runs[i].ended
+		}
+	}
+	return time.Time{}
+}
+
 // endedBefore reports whether the run with that peer ID had ended before t.
 func (ros *roster) endedBefore(id string, t time.Time) bool {
-	ref := ros.runs[id]
-	p := ros.known(ref.number)
-	return p != nil && slices.ContainsFunc(p.runs, func(r run) bool {
-		return r.number == ref.run && !r.ended.IsZero() && r.ended.Before(t)
-	})
+	ended := ros.endOf(id)
+	return !ended.IsZero() && ended.Before(t)
 }
 
 // isVacant reports whether a place has never had a peer, or its peer has left.

@@ -95,8 +95,16 @@ func (ros *roster) beginRun(p *place, number int, at time.Time) {
 	p.status = status{}
 	p.dialBackFailed = false
 	p.left = false
+	p.joining = true
 	p.caughtUp = ""
 	ros.startedAt = later(ros.startedAt, at)
+}
+
+// noteWhole records that all running peers are part of the mesh.
+func (ros *roster) noteWhole() {
+	for _, p := range ros.places {
+		p.joining = false
+	}
 }
 
 // identify sets the ID of a place's current run, and reports whether the ID is new.

@@ -9,8 +9,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"hearsay/internal/core/wire"
 	"hearsay/internal/tracelabel"
 	"hearsay/lab/internal/fleet"
+	"hearsay/peer/node"
 )
 
 // scaling is a tale in which time passes in small steps, and traces are written when they are due.
@@ -97,7 +99,7 @@ func TestPeersThatJoinOneAfterTheOtherAreOneFault(t *testing.T) {
 }
 
 func TestPeersThatLeaveOneAfterTheOtherAreOneFault(t *testing.T) {
-	for _, interval := range []time.Duration{0, 700 * time.Millisecond, 5 * time.Second} {
+	for _, interval := range []time.Duration{0, 700 * time.Millisecond, 1900 * time.Millisecond} {
 		s := newScaling(t, 20)
 		for peer := 20; peer > 3; peer-- {
 			s.leave(peer)
@@ -126,7 +128,7 @@ func TestOnlyLinksBetweenSurvivorsCountAsHealing(t *testing.T) {
 				dials = []string{"peer-4 dialled peer-1: linked"}
 			}
 			for peer := 6; peer <= 9; peer++ {
-				s.pass(2 * time.Second)
+				s.pass(1900 * time.Millisecond)
 				s.leave(peer)
 			}
 			require.Equal(t, []string{want}, s.stories())
@@ -142,14 +144,14 @@ func TestARoutineDialDuringTheWaitIsNoPartOfTheFault(t *testing.T) {
 	s := newScaling(t, 12)
 	s.leave(12)
 	s.link(s.ms+4, 11, 2)
-	s.pass(3 * time.Second)
+	s.pass(1200 * time.Millisecond)
 	s.link(s.ms, 1, 5)
-	s.pass(2 * time.Second)
+	s.pass(700 * time.Millisecond)
 	s.leave(7)
 	s.link(s.ms+4, 6, 9)
 	s.pass(4 * time.Second)
 	s.link(s.ms, 3, 8)
-	require.Equal(t, []string{"peer-7, peer-12 left: healed in 5.0 s; 2 peers opened new links"}, s.stories())
+	require.Equal(t, []string{"peer-7, peer-12 left: healed in 4.0 ms; 2 peers opened new links"}, s.stories())
 	require.ElementsMatch(t, []string{"peer-11 dialled peer-2: linked", "peer-6 dialled peer-9: linked"}, s.steps(stepDial))
 
 	s.join(7)
@@ -162,6 +164,94 @@ func TestARoutineDialDuringTheWaitIsNoPartOfTheFault(t *testing.T) {
 	s.pass(time.Minute)
 	require.Len(t, s.steps(stepDial), 4)
 	require.NotContains(t, s.steps(stepDial), "peer-7 dialled peer-10: linked")
+}
+
+func TestHealingTakesAsLongAsTheLongestSingleRecovery(t *testing.T) {
+	for _, c := range []struct {
+		first, second float64
+		want          string
+	}{{15, 12, "15 ms"}, {12, 40, "40 ms"}, {1700, 12, "1.7 s"}} {
+		s := newScaling(t, 12)
+		s.leave(12)
+		s.link(s.ms+c.first, 11, 2)
+		s.pass(1500 * time.Millisecond)
+		s.leave(7)
+		s.link(s.ms+c.second, 6, 9)
+		require.Equal(t, []string{"peer-7, peer-12 left: healed in " + c.want + "; 2 peers opened new links"}, s.stories())
+	}
+}
+
+func TestAReturnDuringTheWaitKeepsTheResult(t *testing.T) {
+	for _, seenAfter := range []time.Duration{0, 3 * time.Second} {
+		s := newScaling(t, 9)
+		s.unlink(s.ms-1, 5, 6, "goodbye")
+		s.m.Event(fleet.Event{At: at(s.ms + 18), Kind: fleet.Healed, Peer: 5, Took: 19 * time.Millisecond, Reason: healLinked})
+		s.leave(6)
+		s.link(s.ms+18, 5, 2)
+		s.pass(1500 * time.Millisecond)
+		s.runs[6]++
+		linked := s.ms
+		s.event(linked, fleet.LinkUp, 1, s.id(6), "in")
+		s.pass(seenAfter)
+		require.Equal(t, seenAfter > 0, s.lastFault().Traced)
+		s.event(s.ms, fleet.Started, 6, s.id(6), "")
+		s.link(linked, 6, 1)
+		s.link(linked, 6, 2)
+		want := []string{"peer-6 left: healed in 19 ms; 1 peer opened a new link", "peer-6 joined: it has 2 links"}
+		require.Equal(t, want, s.stories())
+	}
+}
+
+func TestAPeerThatOnlyItsNeighborsSawIsCounted(t *testing.T) {
+	for name, count := range map[string]string{"peer-12": "6 peers", "cron": "5 peers", "peer-2": "5 peers"} {
+		for _, linkSeen := range []bool{false, true} {
+			s := newScaling(t, 6)
+			for peer := 7; peer <= 11; peer++ {
+				s.join(peer)
+			}
+			s.pass(300 * time.Millisecond)
+			if linkSeen {
+				s.status(s.ms, 3, func(st *node.Status) {
+					st.Links = append(st.Links, node.LinkStatus{ID: s.id(12), Name: name, Dir: "in"})
+				})
+				s.pass(2 * time.Second)
+			}
+			for peer := 7; peer <= 11; peer++ {
+				s.leave(peer)
+			}
+			s.unlink(s.ms, 3, 12, "goodbye")
+			s.pass(300 * time.Millisecond)
+			s.status(s.ms, 3, func(st *node.Status) {
+				st.EndedLinks = []node.EndedLink{
+					{ID: s.id(13), Name: "peer-13", Reason: wire.ReasonGoodbye, AgoMS: 30000},
+					{ID: s.id(12), Name: name, Reason: wire.ReasonGoodbye, AgoMS: 300},
+				}
+			})
+			s.pass(time.Minute)
+			require.Equal(t, []string{count + " joined", count + " left"}, s.titles(), name)
+		}
+	}
+}
+
+func TestAPeerIsJoiningUntilTheMeshIsWholeOrItsTimeIsUp(t *testing.T) {
+	s := newScaling(t, 6)
+	joining := func() (list []int) {
+		for _, p := range s.m.Topology().Peers {
+			if p.Joining {
+				list = append(list, p.Number)
+			}
+		}
+		return list
+	}
+	s.start(s.ms, 7)
+	s.pass(2 * time.Second)
+	require.Equal(t, []int{7}, joining())
+	s.link(s.ms, 7, 1)
+	s.link(s.ms, 7, 2)
+	require.Empty(t, joining())
+	s.start(s.ms, 8)
+	s.pass(traceWithin)
+	require.Empty(t, joining(), "a peer that finds no other is a part of its own")
 }
 
 func TestASlowMachineGetsALongerWait(t *testing.T) {
@@ -218,7 +308,7 @@ func TestSeparateFaultsStaySeparate(t *testing.T) {
 		{[]func(*scaling, int){kill, kill}, time.Second, []string{"peer-9 was killed", "peer-8 was killed"}},
 		{[]func(*scaling, int){stopByTheLab, stopByTheLab}, time.Second, []string{"peer-9 was stopped", "peer-8 was stopped"}},
 		{[]func(*scaling, int){leave, kill, leave}, time.Second, []string{"peer-9 left", "peer-8 was killed", "peer-7 left"}},
-		{[]func(*scaling, int){leave, leave}, 7 * time.Second, []string{"peer-9 left", "peer-8 left"}},
+		{[]func(*scaling, int){leave, leave}, 2100 * time.Millisecond, []string{"peer-9 left", "peer-8 left"}},
 	} {
 		s := newScaling(t, 9)
 		for i, act := range c.actions {

@@ -29,6 +29,7 @@ func (topo *topology) viewPeer(p *place) PeerView {
 	}
 	v.Name = p.displayName()
 	v.Left = p.left
+	v.Joining = p.joining && p.running() && !p.Visitor && topo.env.now.Sub(p.Started) < traceWithin
 	v.CaughtUp = p.caughtUp
 	if p.Alive {
 		v.MQTT = p.status.mqtt

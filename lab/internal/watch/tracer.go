@@ -70,13 +70,17 @@ func (tr *faultTracer) finishTraces(force bool) (spans []faultSpan) {
 		if !force && !crowded && !tr.traceDue(f) {
 			return false
 		}
+		d := f.draft
+		if d == nil {
+			result := tr.finalResult(f)
+			d = &draft{result: result, spans: tr.traceOf(f, result)}
+		}
 		if !force && !crowded && tr.faults.expectsMore(f) {
-			tr.faults.noteRest(f)
+			tr.faults.noteRest(f, d)
 			return false
 		}
-		result := tr.finalResult(f)
-		spans = append(spans, tr.traceOf(f, result)...)
-		tr.faults.conclude(f, result)
+		spans = append(spans, d.spans...)
+		tr.faults.conclude(f, d.result)
 		return true
 	})
 	return spans
@@ -90,6 +94,8 @@ func (tr *faultTracer) traceDue(f *Fault) bool {
 	switch {
 	case !f.changesLinks() || tr.env.foreign || tr.overdue(f):
 		return true
+	case f.draft != nil && f.deadly():
+		return true // A new link to an unknown peer is now part of a return.
 	case waited < traceAfter:
 		return false
 	case f.Observed && tr.roster.linkedToUnknown(f.at):

@@ -9,17 +9,21 @@ import "slices"
 // aftermath returns the result of a fault, or what is known of it so far.
 func (tr *faultTracer) aftermath(f *Fault) Aftermath {
 	a := tr.faults.aftermath(f)
-	if f.outcome != nil {
+	if f.result() != nil {
 		return a
 	}
 	steps, _ := tr.steps(f)
 	diallers := map[int]bool{}
+	began := f.at // The time of a link counts from the loss that it replaces, or else from the last before it.
 	for _, s := range steps {
+		if s.kind == stepNoticed {
+			began = s.start
+		}
 		for _, dial := range append([]step{s}, s.dials...) {
 			if dial.outcome == dialLinked {
 				diallers[dial.actor] = true
 				a.newLinks++
-				a.relinkedMS = max(a.relinkedMS, sinceMS(f.at, dial.end))
+				a.relinkedMS = max(a.relinkedMS, sinceMS(began, dial.end))
 			}
 		}
 		if s.kind == stepRoot && f.hitRoot && tr.succeeds(f, s.actor) {

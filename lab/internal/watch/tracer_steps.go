@@ -89,7 +89,7 @@ func (tr *faultTracer) movesAfter(f *Fault) (list []move) {
 			continue
 		}
 		far := tr.roster.numberOf(x.far)
-		doomed := f.removes(x.peer) || x.outcome == dialLinked && f.removes(far)
+		doomed := f.removes(x.peer) || x.outcome == dialLinked && (f.removes(far) || f.deadly() && slices.Contains(f.unmet, x.far))
 		routine := x.kind == stepDial && f.isRoutine(&x, far)
 		if !doomed && !routine {
 			list = append(list, x)
@@ -98,12 +98,13 @@ func (tr *faultTracer) movesAfter(f *Fault) (list []move) {
 	return list
 }
 
-// noticeSteps returns one step for each lost link, in the order in which the peers noticed. Each begins with the fault.
+// noticeSteps returns one step for each lost link, in the order in which the peers noticed. Each begins when the
+// fault hit the lost peer.
 func (tr *faultTracer) noticeSteps(f *Fault) (list []step) {
 	for _, n := range f.notices {
 		s := step{
 			kind: stepNoticed, name: tr.roster.name(n.peer) + " lost " + tr.roster.farName(n.far),
-			start: f.at, end: n.at, noticedAt: n.at, actor: n.peer, peers: []int{n.peer}, reason: n.reason,
+			start: tr.faults.beganFor(f, n.far), end: n.at, noticedAt: n.at, actor: n.peer, peers: []int{n.peer}, reason: n.reason,
 		}
 		if h := tr.faults.healOf(f, n.peer); h != nil {
 			s.source = h.span

@@ -20,6 +20,8 @@ type PeerView struct {
 	Unlinked string `json:"unlinked,omitempty"`
 	// Left says that the peer has said goodbye, and that the lab does not expect it back.
 	Left bool `json:"left,omitempty"`
+	// Joining says that the peer has just started, and that the mesh has not been whole since.
+	Joining bool `json:"joining,omitempty"`
 	// CaughtUp says how many messages a restarted peer has fetched. It is empty until the peer has caught up.
 	CaughtUp string `json:"caught_up,omitempty"`
 }

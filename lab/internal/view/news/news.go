@@ -51,6 +51,7 @@ type pendingFault struct {
 	number   int
 	seenAt   time.Time
 	reported []int // the peers whose loss or return has its line
+	lines    int   // how many lines have reported those peers
 }
 
 // Look returns the log lines that are new since the last call.
@@ -112,10 +113,13 @@ func (l *Log) findStarts(now time.Time, peers []watch.PeerView) {
 	}
 }
 
-// catchUps reports what restarted peers have fetched, after the lines about their return.
+// catchUps reports what restarted peers have fetched, after the lines about their return. A peer that has ended since gets no line.
 func (l *Log) catchUps(peers []watch.PeerView) (lines []string) {
 	for _, p := range peers {
-		if len(l.faults) == 0 && p.CaughtUp != "" && l.caughtUp[p.Number] != p.Run {
+		pending := slices.ContainsFunc(l.faults, func(f pendingFault) bool {
+			return f.lines == 0 || slices.Contains(f.reported, p.Number)
+		})
+		if !pending && p.Alive && p.CaughtUp != "" && l.caughtUp[p.Number] != p.Run {
 			l.caughtUp[p.Number] = p.Run
 			lines = append(lines, p.Name+" "+p.CaughtUp)
 		}
@@ -123,7 +127,7 @@ func (l *Log) catchUps(peers []watch.PeerView) (lines []string) {
 	return lines
 }
 
-// losses reports each observed fault, and later its recovery.
+// losses reports the peers of each observed fault as the lab learns of them, and later the recovery.
 func (l *Log) losses(now time.Time, m *watch.Model) (lines []string) {
 	var pending []pendingFault
 	for _, p := range l.faults {
@@ -131,7 +135,7 @@ func (l *Log) losses(now time.Time, m *watch.Model) (lines []string) {
 		if f == nil {
 			continue
 		}
-		if now.Sub(p.seenAt) < gatherFor || m.Gathering(f) {
+		if now.Sub(p.seenAt) < gatherFor {
 			pending = append(pending, p)
 			continue
 		}
@@ -139,13 +143,17 @@ func (l *Log) losses(now time.Time, m *watch.Model) (lines []string) {
 		if len(fresh) > 0 {
 			lines = append(lines, m.FaultTitle(f, fresh))
 			p.reported = append(p.reported, fresh...)
+			p.lines++
 		}
-		switch {
-		case f.Trace == "": // The model writes no traces, so there is none to wait for.
-		case f.Traced:
-			lines = append(lines, l.recovery(m.FaultSubject(f), f, m.Aftermath(f)))
-		default:
+		if m.Gathering(f) || f.Trace != "" && !f.Traced {
 			pending = append(pending, p)
+			continue
+		}
+		if p.lines > 1 {
+			lines = append(lines, "in all, "+f.Title)
+		}
+		if f.Traced {
+			lines = append(lines, l.recovery(m.FaultSubject(f), f, m.Aftermath(f)))
 		}
 	}
 	l.faults = pending

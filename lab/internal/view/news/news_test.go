@@ -73,20 +73,50 @@ func TestTheLogRestsOnATrueLine(t *testing.T) {
 	s.want(5*time.Minute, rest(3))
 	for peer := 4; peer <= 9; peer++ {
 		s.join(peer)
-		s.want(3 * time.Second)
+		s.want(time.Second, fmt.Sprintf("peer-%d joined", peer))
+		s.want(2 * time.Second)
 	}
-	s.want(time.Minute, "6 peers joined", rest(9))
+	s.want(time.Minute, "in all, 6 peers joined", rest(9))
 	for peer := 9; peer > 5; peer-- {
 		s.end(peer, "stop", "goodbye")
-		s.want(3 * time.Second)
+		s.want(time.Second, fmt.Sprintf("peer-%d left", peer))
 	}
-	s.want(time.Minute, "4 peers left", rest(5))
+	s.want(time.Minute, "in all, 4 peers left", rest(5))
 	s.end(5, "stop", "goodbye")
 	s.want(250 * time.Millisecond)
 	s.end(4, "stop", "goodbye")
 	s.want(time.Minute, "peer-4, peer-5 left", rest(3))
 	s.end(3, fleet.Gone, "reset")
 	s.want(time.Second, "peer-3 died")
+}
+
+// meshedStory returns peers that have been at rest for a minute.
+func meshedStory(t *testing.T, peers int) *story {
+	s := newStory(t)
+	for peer := 1; peer <= peers; peer++ {
+		s.join(peer)
+	}
+	s.want(time.Minute, rest(peers))
+	return s
+}
+
+func TestAJoinIsToldBeforeALaterFault(t *testing.T) {
+	s := meshedStory(t, 3)
+	s.join(4)
+	s.want(250 * time.Millisecond)
+	s.event(fleet.Paused, 2, "", "")
+	s.want(time.Second, "peer-4 joined", "peer-2 stopped answering")
+}
+
+func TestOnlyARunningPeerIsSaidToHaveFetchedMessages(t *testing.T) {
+	s := meshedStory(t, 2)
+	peers := []watch.PeerView{
+		{Peer: fleet.Peer{Number: 1, Run: 2, Name: "peer-1"}, CaughtUp: "has fetched 3 messages"},
+		{Peer: fleet.Peer{Number: 2, Run: 2, Name: "peer-2", Alive: true}, CaughtUp: "has fetched 3 messages"},
+	}
+	if got := s.log.catchUps(peers); !slices.Equal(got, []string{"peer-2 has fetched 3 messages"}) {
+		t.Errorf("the log has %q", got)
+	}
 }
 
 func TestWhatTheLabDoesItselfChangesOnlyTheLineOnTheMesh(t *testing.T) {

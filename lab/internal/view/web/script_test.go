@@ -36,6 +36,16 @@ func TestScriptSaysYetOnlyOfAMessageThatCanStillCome(t *testing.T) {
 	}
 }
 
+func TestScriptTakesNoNewPeersForAPartOfTheMesh(t *testing.T) {
+	got := evaluate(t, "store.js", `
+		const peers = [{ part: 1 }, { part: 1, joining: true }, { part: 2, joining: true }, { part: 3 }];
+		const store = { peers: new Map(peers.map((p, i) => [i + 1, { ...p, number: i + 1 }])) };
+		for (const cut of [[], [[1, 2], [3, 4]]]) console.log(Store.prototype.parts.call({ ...store, cut }).join(" | "));`)
+	if want := "1,2 | 4\n1,2 | 3 | 4"; got != want {
+		t.Errorf("the parts are\n%s\nwant\n%s", got, want)
+	}
+}
+
 func TestScriptMovesTheClockFromAnUnusedMessageBox(t *testing.T) {
 	got := evaluate(t, "keys.js", `
 		const on = {}, addEventListener = (kind, f) => (on[kind] = f);

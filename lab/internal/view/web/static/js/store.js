@@ -140,13 +140,17 @@ export class Store extends EventTarget {
     return this.#names.get(n) ?? this.services.get(n)?.name ?? (n ? "peer-" + n : "an unknown peer");
   }
 
-  /** parts are the members of each part, in the order of the parts' numbers. */
+  /**
+   * parts are the members of each part, in the order of the parts' numbers.
+   * Without a cut, peers that have just started are no part of their own.
+   */
   parts() {
     const parts = new Map();
     for (const p of this.peers.values()) {
       if (p.part) parts.set(p.part, [...(parts.get(p.part) ?? []), p.number]);
     }
-    return [...parts.entries()].sort((a, b) => a[0] - b[0]).map((e) => e[1]);
+    const all = [...parts.entries()].sort((a, b) => a[0] - b[0]).map((e) => e[1]);
+    return this.cut.length > 1 ? all : all.filter((part) => !part.every((n) => this.peers.get(n).joining));
   }
 
   /** last is the newest of a list. What the lab has a peer say, to see whether messages flow, is no news. */
