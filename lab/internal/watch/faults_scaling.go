@@ -55,8 +55,10 @@ func (fl *faultLog) gathering(f *Fault) bool {
 func (fl *faultLog) expectsMore(f *Fault) bool {
 	waited := fl.env.now.Sub(f.knownAt)
 	switch {
-	case !fl.gathering(f) || fl.env.foreign:
+	case fl.env.foreign:
 		return false
+	case !fl.gathering(f):
+		return fl.isBeingUndone(f)
 	case waited < nextPeerFactor*f.longestInterval:
 		return true
 	case f.Kind == fleet.Start:
@@ -64,6 +66,12 @@ func (fl *faultLog) expectsMore(f *Fault) bool {
 		return waited < nextJoinAtLeast || fl.roster.visitedSince(f.at)
 	}
 	return waited < nextGoodbyeAtLeast || fl.roster.someoneIsLeaving()
+}
+
+// isBeingUndone reports whether a group of new peers is already leaving again. Its last peer may be
+// one that the lab learns of only from a goodbye.
+func (fl *faultLog) isBeingUndone(f *Fault) bool {
+	return f.scales() && f.Kind == fleet.Start && len(f.Peers) > 1 && fl.overtaken(f) && fl.expectsMore(fl.next(f))
 }
 
 // noteGathered records that one more peer has joined or left at the given time.

@@ -220,11 +220,11 @@ func TestAPeerThatOnlyItsNeighborsSawIsCounted(t *testing.T) {
 				s.leave(peer)
 			}
 			s.unlink(s.ms, 3, 12, "goodbye")
-			s.pass(300 * time.Millisecond)
+			s.pass(1500 * time.Millisecond)
 			s.status(s.ms, 3, func(st *node.Status) {
 				st.EndedLinks = []node.EndedLink{
 					{ID: s.id(13), Name: "peer-13", Reason: wire.ReasonGoodbye, AgoMS: 30000},
-					{ID: s.id(12), Name: name, Reason: wire.ReasonGoodbye, AgoMS: 300},
+					{ID: s.id(12), Name: name, Reason: wire.ReasonGoodbye, AgoMS: 1500},
 				}
 			})
 			s.pass(time.Minute)
