@@ -51,7 +51,7 @@ type Fault struct {
 	longestInterval time.Duration // the longest time between the lab's learning of two of those peers
 	rests           []rest        // the times in which the trace only waited for the next of those peers
 	draft           *draft        // the result and the trace during such a rest; otherwise nil
-	unmet           []string      // the IDs of those peers that the lab knew only from their neighbors' links
+	unmet           []unmetPeer   // those peers that the lab knew only from their neighbors' links
 
 	knownAt time.Time  // when the lab knew that the fault had taken effect; its waits count from then
 	back    []int      // the peers that returned before the lab had timed a recovery without them

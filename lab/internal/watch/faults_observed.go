@@ -34,6 +34,11 @@ func (fl *faultLog) observedFault(p *place, how fleet.FaultKind, at time.Time) F
 // extendObserved adds a peer to an observed fault of the same kind at about the same time. It returns that fault, or nil if
 // there is none. As a result, killing many peers together counts as one fault.
 func (fl *faultLog) extendObserved(p *place, how fleet.FaultKind, at time.Time) (f *Fault) {
+	if how == fleet.Start {
+		if join := fl.countLatecomer(p); join != nil {
+			return join
+		}
+	}
 	fl.openFaults(func(open *Fault) {
 		together := at.Sub(open.at).Abs() < causeSlack
 		switch {
@@ -72,6 +77,7 @@ func (fl *faultLog) addPeer(f *Fault, p *place) {
 	f.Peers = slices.Compact(slices.Sorted(slices.Values(append(f.Peers, p.Number))))
 	f.What = fl.observedText(f.Kind, f.Peers)
 	f.Title = fl.title(f, f.Peers)
+	f.draft = nil
 	fl.faults.touch(f.Number)
 }
 

@@ -2,8 +2,6 @@ package watch
 
 import (
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"hearsay/lab/internal/fleet"
@@ -68,17 +66,10 @@ func (fl *faultLog) expectsMore(f *Fault) bool {
 	return waited < nextGoodbyeAtLeast || fl.roster.someoneIsLeaving()
 }
 
-// isBeingUndone reports whether a group of new peers is already leaving again. Its last peer may be
-// one that the lab learns of only from a goodbye.
-func (fl *faultLog) isBeingUndone(f *Fault) bool {
-	return f.scales() && f.Kind == fleet.Start && len(f.Peers) > 1 && fl.overtaken(f) && fl.expectsMore(fl.next(f))
-}
-
 // noteGathered records that one more peer has joined or left at the given time.
 func (fl *faultLog) noteGathered(f *Fault, at time.Time) {
 	f.longestInterval = max(f.longestInterval, fl.env.now.Sub(f.knownAt))
 	f.gatheredAt = later(f.gatheredAt, at)
-	f.draft = nil
 	if n := len(f.rests); n > 0 && f.rests[n-1].until.IsZero() {
 		f.rests[n-1].until = at.Add(-causeSlack)
 	}
@@ -126,26 +117,6 @@ func (fl *faultLog) beganFor(f *Fault, id string) time.Time {
 		}
 	}
 	return later(f.at, began)
-}
-
-// countUnmet adds a peer that the lab knows only from a neighbor's link to the peers that are joining
-// or leaving at that time. A container that runs for a second may end before the lab has found it.
-func (fl *faultLog) countUnmet(how fleet.FaultKind, id, name string, at time.Time) {
-	digits, isReplica := strings.CutPrefix(name, "peer-")
-	number, err := strconv.Atoi(digits)
-	if fl.env.cfg.Own || fl.roster.numberOf(id) != 0 || !isReplica || err != nil || number >= fleet.FirstVisitor {
-		return
-	}
-	fl.openFaults(func(f *Fault) {
-		if !f.scales() || f.Kind != how || at.Before(f.at.Add(-causeSlack)) || slices.Contains(f.Peers, number) {
-			return
-		}
-		if p := fl.roster.placeOrNew(number); p != nil && !p.Alive {
-			fl.addPeer(f, p)
-			f.unmet = append(f.unmet, id)
-			f.draft = nil
-		}
-	})
 }
 
 // dropNoticesOfRemoved forgets the links that a peer lost before the same fault ended it too.

@@ -233,6 +233,45 @@ func TestAPeerThatOnlyItsNeighborsSawIsCounted(t *testing.T) {
 	}
 }
 
+func TestAScalingThatIsUndoneAtOnceCountsItsLastPeer(t *testing.T) {
+	linkWith := func(neighbor int) func(*scaling) {
+		return func(s *scaling) {
+			s.status(s.ms, neighbor, func(st *node.Status) {
+				st.Slots = node.SlotStatus{}
+				st.Links = append(st.Links, node.LinkStatus{ID: s.id(12), Name: "peer-12", Dir: "in"})
+			})
+		}
+	}
+	nothing := func(*scaling) {}
+	for name, c := range map[string]struct {
+		before, during func(*scaling)
+		want           []string
+	}{
+		"linked only with a peer that leaves": {linkWith(11), nothing, []string{"6 peers joined", "6 peers left"}},
+		"stays":                               {linkWith(3), nothing, []string{"6 peers joined", "5 peers left"}},
+		"found as it ends": {nothing, func(s *scaling) {
+			s.start(s.ms, 12)
+			s.pass(700 * time.Millisecond)
+			s.leave(12)
+		}, []string{"6 peers joined", "6 peers left"}},
+		"a return is a new fault": {nothing, func(s *scaling) { s.join(7) }, []string{"5 peers joined", "5 peers left", "peer-7 joined"}},
+	} {
+		s := newScaling(t, 6)
+		for peer := 7; peer <= 11; peer++ {
+			s.join(peer)
+		}
+		c.before(s)
+		s.pass(300 * time.Millisecond)
+		for peer := 7; peer <= 11; peer++ {
+			s.leave(peer)
+		}
+		s.pass(100 * time.Millisecond)
+		c.during(s)
+		s.pass(time.Minute)
+		require.Equal(t, c.want, s.titles(), name)
+	}
+}
+
 func TestAPeerIsJoiningUntilTheMeshIsWholeOrItsTimeIsUp(t *testing.T) {
 	s := newScaling(t, 6)
 	joining := func() (list []int) {

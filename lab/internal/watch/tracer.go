@@ -70,6 +70,7 @@ func (tr *faultTracer) finishTraces(force bool) (spans []faultSpan) {
 		if !force && !crowded && !tr.traceDue(f) {
 			return false
 		}
+		tr.faults.countVanished(f)
 		d := f.draft
 		if d == nil {
 			result := tr.finalResult(f)

@@ -89,7 +89,7 @@ func (tr *faultTracer) movesAfter(f *Fault) (list []move) {
 			continue
 		}
 		far := tr.roster.numberOf(x.far)
-		doomed := f.removes(x.peer) || x.outcome == dialLinked && (f.removes(far) || f.deadly() && slices.Contains(f.unmet, x.far))
+		doomed := f.removes(x.peer) || x.outcome == dialLinked && (f.removes(far) || f.removesUnmet(x.far))
 		routine := x.kind == stepDial && f.isRoutine(&x, far)
 		if !doomed && !routine {
 			list = append(list, x)
