@@ -75,32 +75,31 @@ func (r *Roster) answerForRead(now time.Time, call []byte) {
 }
 
 func (r *Roster) newestMarks(now time.Time) []mark {
-	log := r.peer.Log
-	var own, others []mark
-	for id := range log.Ends() {
-		publisher := journal.Publisher(id)
-		o := log.OriginOf(publisher)
-		if o == nil || !r.keeps(now, o.Published) { // the origins of transient messages are not in this log
-			continue
-		}
-		m := mark{Publisher: publisher, Seq: o.Upto, AgeMS: (log.Instant(now) - o.Published).Milliseconds()}
-		if o.Name == r.peer.Name {
-			own = append(own, m)
-		} else {
-			others = append(others, m)
-		}
-	}
+	own := r.marksOf(now, func(o *journal.Origin) bool { return o.Name == r.peer.Name })
+	others := r.marksOf(now, func(o *journal.Origin) bool { return o.Name != r.peer.Name })
 	if max(len(own), len(others)) > maxMarks {
 		r.limits["roster-marks"]++
 	}
-	return append(newest(own), newest(others)...)
+	return append(newest(own, maxMarks), newest(others, maxMarks)...)
 }
 
-func newest(marks []mark) []mark {
+// marksOf returns the high-water marks of the wanted origins, in no particular order.
+func (r *Roster) marksOf(now time.Time, wanted func(*journal.Origin) bool) (marks []mark) {
+	log := r.peer.Log
+	for id := range log.Ends() {
+		publisher := journal.Publisher(id)
+		if o := log.OriginOf(publisher); o != nil && wanted(o) && r.keeps(now, o.Published) { // the origins of transient messages are not in this log
+			marks = append(marks, mark{Publisher: publisher, Seq: o.Upto, AgeMS: (log.Instant(now) - o.Published).Milliseconds()})
+		}
+	}
+	return marks
+}
+
+func newest(marks []mark, most int) []mark {
 	slices.SortFunc(marks, func(a, b mark) int {
 		return cmp.Or(cmp.Compare(a.AgeMS, b.AgeMS), cmp.Compare(a.Publisher, b.Publisher))
 	})
-	return marks[:min(len(marks), maxMarks)]
+	return marks[:min(len(marks), most)]
 }
 
 // keeps reports whether a message with the given publication time is within the retention limits of this peer's log.
@@ -138,13 +137,12 @@ func (r *Roster) updateAnswer(now time.Time, last *answered, m *journal.Message)
 	r.check.wakeAt = now
 }
 
-// judgeMarks checks whether the log has reached an answer's high-water marks, for the messages in the query's time range.
-func (r *Roster) judgeMarks(now time.Time, a *answered, q lack.Query) lack.Verdict {
+// compareMarks counts the messages up to marks that the log lacks, and reports whether some may lie in the query's time range.
+// The marks' ages count from madeAt.
+func (r *Roster) compareMarks(now time.Time, marks []mark, madeAt time.Time, q lack.Query) (lacked uint64, needed bool) {
 	log := r.peer.Log
-	var lacked uint64
-	needed := false
-	for _, m := range a.marks {
-		published := log.Instant(a.receivedAt) - time.Duration(min(max(m.AgeMS, 0), wire.MaxTTL.Milliseconds()))*time.Millisecond
+	for _, m := range marks {
+		published := log.Instant(madeAt) - time.Duration(min(max(m.AgeMS, 0), wire.MaxTTL.Milliseconds()))*time.Millisecond
 		var upto uint64
 		passed := false // The log has a message of this publisher from after the end of the read.
 		if o := log.OriginOf(m.Publisher); o != nil && o.Upto > 0 {
@@ -156,6 +154,12 @@ func (r *Roster) judgeMarks(now time.Time, a *answered, q lack.Query) lack.Verdi
 			needed = needed || !passed && published >= q.Since
 		}
 	}
+	return lacked, needed
+}
+
+// judgeMarks checks whether the log has reached an answer's high-water marks, for the messages in the query's time range.
+func (r *Roster) judgeMarks(now time.Time, a *answered, q lack.Query) lack.Verdict {
+	lacked, needed := r.compareMarks(now, a.marks, a.receivedAt, q)
 	if lacked != a.lacked {
 		a.lacked = lacked
 		a.progressAt = now

@@ -2,6 +2,7 @@ package roll
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 //   - A neighbor reports over its link which messages it has (package plumtree).
 //   - A machine that went missing after the end of the range had already passed its messages on. Its marked record gives the
 //     time.
+//   - A stopped machine has named its last messages, and the log has them (parting.go).
 //   - Any other machine must answer a roll call that was made for the read. So a read detects a missing machine even before any
 //     link has timed out.
 
@@ -83,7 +85,7 @@ func (r *Roster) Judge(now time.Time, q lack.Query) (v lack.Verdict) {
 	until := r.started.Add(q.Until)
 	asOf := r.started.Add(q.AsOf)
 	var machines, unlisted []string
-	peers := r.distant(now)
+	peers := append(r.distant(now), r.stoppedWithBacklog(now, q)...)
 	r.check.keepAnswersOf(peers)
 	for _, p := range peers {
 		answer := r.check.answers[p.key]
@@ -105,6 +107,7 @@ func (r *Roster) Judge(now time.Time, q lack.Query) (v lack.Verdict) {
 	if len(machines)+len(unlisted) == 0 {
 		return v
 	}
+	unlisted = slices.DeleteFunc(unlisted, func(name string) bool { return slices.Contains(machines, name) })
 	return v.And(lack.Verdict{Cause: lack.Unreached, Absent: lack.Absent{Machines: joinNames(machines), Unlisted: joinNames(unlisted)}})
 }
 

@@ -128,6 +128,7 @@ func (r *Roster) Leave(now time.Time) {
 	if r.own.Folder {
 		headers = append(headers, wire.Header{Key: folderHeader, Value: "1"},
 			wire.Header{Key: folderIDHeader, Value: r.own.FolderID}, wire.Header{Key: addrHeader, Value: r.own.Addr})
+		headers = r.appendPartingMarks(now, headers)
 	}
 	if err := r.write(now, &plan, nil, headers); err != nil {
 		r.cfg.Warn("this peer cannot take itself off the roster, so `hearsay members` will list it as missing", err)

@@ -31,8 +31,9 @@ type Machine struct {
 	Written time.Time
 
 	state    state
-	expired  bool   // The record was marked, and its time to live has ended.
-	revision uint64 // The revision of the value in the table.
+	expired  bool                  // The record was marked, and its time to live has ended.
+	revision uint64                // The revision of the value in the table.
+	parting  [maxPartingMarks]mark // The last messages of a stopped machine. Unused entries are zero.
 	// superseded means that the machine has since run a release that knows no folder IDs, and
 	// so has a second record under its name.
 	superseded bool
@@ -56,6 +57,7 @@ func decode(v *values.Value, started time.Time) *Machine {
 		m.Addr = values.Header(v.Headers, addrHeader)
 		m.Folder = values.Header(v.Headers, folderHeader) != ""
 		m.FolderID = values.Header(v.Headers, folderIDHeader)
+		copy(m.parting[:], partingMarks(v.Headers))
 	default:
 		m.state = removed
 		m.expired = v.Expired
