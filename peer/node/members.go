@@ -78,16 +78,12 @@ type MemberList struct {
 	Warnings []Warning       `json:"warnings,omitempty"`
 }
 
-// Members asks all reachable peers to describe themselves. It collects answers until the context's deadline, or for
-// DefaultMembersFor if the context has none.
+// Members asks all reachable peers to describe themselves. It returns when each listed machine, and each neighbor that an answer
+// names, has answered. Otherwise it collects answers until the context's deadline, or for DefaultMembersFor if the context has
+// none.
 func (n *Node) Members(ctx context.Context) (MemberList, error) {
-	var own Member
-	var asked, askedByWall time.Time
-	err := n.shell.Call(ctx, func(now time.Time) {
-		own = n.describe(now)
-		asked = now
-		askedByWall = n.shell.Clock.WallNow()
-	})
+	var found *census
+	err := n.shell.Call(ctx, func(now time.Time) { found = n.beginCensus(now) })
 	if err != nil {
 		return MemberList{}, err
 	}
@@ -100,28 +96,16 @@ func (n *Node) Members(ctx context.Context) (MemberList, error) {
 		return MemberList{}, err
 	}
 	defer answers.Close()
-	heard := map[string]Member{own.ID: own}
-	clocks := []memberClock{{name: own.Name}}
-	for m := range answers.All() {
-		var answer whoAnswer
-		if json.Unmarshal(m.Text, &answer) != nil || answer.ID != string(m.Origin.ID()) || len(heard) >= maxMembers {
-			continue
-		}
-		if _, known := heard[answer.ID]; !known && answer.ClockMS != nil {
-			clocks = append(clocks, answer.clock(askedByWall, n.shell.Clock.Now().Sub(asked)))
-		}
-		heard[answer.ID] = answer.Member
-	}
-	if err := answers.ctx.Err(); err != context.DeadlineExceeded {
+	if !n.collect(answers, found) && answers.ctx.Err() != context.DeadlineExceeded {
 		return MemberList{}, cmp.Or(context.Cause(ctx), ErrClosed)
 	}
-	list := listMembers(heard)
+	list := listMembers(found.heard)
 	err = n.shell.Call(context.WithoutCancel(ctx), func(now time.Time) {
-		list.addMissing(n.roster, asked, now)
+		list.addMissing(n.roster, found.asked, now)
 		list.addStopped(n.roster, now)
 		list.warn()
 	})
-	list.warnOfClocks(clocks)
+	list.warnOfClocks(found.clocks)
 	return list, err
 }
 
@@ -191,6 +175,17 @@ func (n *Node) describe(now time.Time) Member {
 	return answer
 }
 
+// countWho counts a Members request of any peer, and returns the count for the current second. It runs on the event loop.
+func (v *services) countWho(now time.Time) int {
+	a := &v.asks
+	if now.Sub(a.whoSince) >= time.Second {
+		a.whoSince = now
+		a.whoCount = 0
+	}
+	a.whoCount++
+	return a.whoCount
+}
+
 // answerWho answers another peer's Members request. It runs on the event loop.
 func (v *services) answerWho(now time.Time, request *Message) {
 	topic := ReplyTopic(request.Headers)
@@ -198,12 +193,7 @@ func (v *services) answerWho(now time.Time, request *Message) {
 		return
 	}
 	a := &v.asks
-	if now.Sub(a.whoSince) >= time.Second {
-		a.whoSince = now
-		a.whoCount = 0
-	}
-	a.whoCount++
-	if a.whoCount > maxWhoAnswers {
+	if v.countWho(now) > maxWhoAnswers {
 		a.whoDeclined++
 		return
 	}

@@ -27,7 +27,7 @@ import (
 // MembersCmd lists the peers in reach, and the machines that are missing.
 type MembersCmd struct {
 	target.Peer
-	Timeout time.Duration `env:"-" default:"1s" help:"How long to wait for answers, at most 30s. Default: ${default}." placeholder:"DURATION"`
+	Timeout time.Duration `env:"-" default:"1s" help:"How long to wait for peers that do not answer, at most 30s. Default: ${default}." placeholder:"DURATION"`
 	JSON    bool          `name:"json" help:"Print the list as JSON."`
 	Forget  *string       `name:"remove" aliases:"forget" env:"-" help:"Remove this missing or stopped machine from the list. Use it for a machine that will not return. If several machines have the name, all absent ones are removed." placeholder:"NAME"`
 }
