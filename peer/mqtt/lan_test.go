@@ -1,6 +1,7 @@
 package mqtt
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -75,7 +76,7 @@ func addrOf(i int) netip.AddrPort {
 func (l *lan) add(nodeConfig node.Config, cfg Config) *peer {
 	l.t.Helper()
 	p := &peer{lan: l, addr: addrOf(len(l.peers)), calls: make(chan net.Conn, 64), closed: make(chan struct{})}
-	nodeConfig.Name = fmt.Sprint("peer-", len(l.peers))
+	nodeConfig.Name = cmp.Or(nodeConfig.Name, fmt.Sprint("peer-", len(l.peers)))
 	nodeConfig.Network = p
 	nodeConfig.NoMulticast = true
 	nodeConfig.Join = []string{"all"}

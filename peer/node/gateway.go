@@ -27,6 +27,7 @@ func (n *Node) core() *gateway.Core {
 		Wake:          func(f gateway.Feed) { f.(*Feed).sub.reader.Wake() },
 		Losses:        lossesOf, CountLoss: n.reading.losses.add, LossesCounted: n.reading.losses.total, Readiness: n.readiness,
 		OpenValues: n.reading.openValues, Copies: n.reading.copies,
+		ResumeAlone: n.shell.Mesh.ResumeAlone,
 		Linger:      func() { n.lingering.allowed.Store(true) },
 		AdmitClient: n.admitClient, CheckDoors: n.checkDoors, Confine: n.confine,
 		Join: n.joinOnceLoaded, WithMember: withMember, Crashes: func(w gateway.Worker) map[int]int { return w.(*Worker).crashes },

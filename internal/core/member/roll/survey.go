@@ -39,6 +39,12 @@ func (r *Roster) Survey(now time.Time) Survey {
 	return s.Survey
 }
 
+// ListsOnlyItself reports whether this machine is listed by its data folder, and no other machine is listed.
+func (r *Roster) ListsOnlyItself(now time.Time) bool { return r.own.Folder && !r.Survey(now).Others }
+
+// HasRunBefore reports whether the data folder had a record of this machine when the peer started.
+func (r *Roster) HasRunBefore() bool { return len(r.identity.runs) > 0 }
+
 // MayMiss reports whether a running machine may be out of reach: one is marked as missing, or a roll
 // call has yet to show that none is.
 func (r *Roster) MayMiss(now time.Time) bool {

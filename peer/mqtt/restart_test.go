@@ -1,0 +1,55 @@
+package mqtt
+
+import (
+	"testing"
+	"time"
+
+	"hearsay/peer/node"
+)
+
+// restart stops a peer, and starts another one on its folder and under its name.
+func (p *peer) restart() *peer {
+	l := p.lan
+	folder := p.server.gate.Core.Folder
+	p.stop()
+	return l.add(node.Config{Name: p.Name(), Data: folder}, Config{})
+}
+
+// dialing is enough time for a starting peer to try all addresses of the test's LAN.
+const dialing = 100 * time.Millisecond
+
+func TestTheOnlyMachineOfASiteAcceptsClientsRightAfterItsRestart(t *testing.T) {
+	withLAN(t, 0, func(l *lan) {
+		p := l.add(node.Config{Data: l.t.TempDir()}, Config{})
+		p.connect("till", persistent).subscribe(1, "t")
+		time.Sleep(10 * time.Second)
+		p = p.restart()
+		time.Sleep(dialing)
+		began := time.Now()
+		p.connect("pub").say("t", "after")
+		till := p.resume("till")
+		if took := time.Since(began); took > 500*time.Millisecond {
+			l.t.Errorf("two connections and a message take %v", took)
+		}
+		till.want("after")
+	})
+}
+
+func TestAPeerThatMayBelongToASiteLooksForItBeforeItAcceptsClients(t *testing.T) {
+	wantWait := func(p *peer, situation string) {
+		began := time.Now()
+		time.Sleep(dialing)
+		p.connect("pub")
+		if took := time.Since(began); took < time.Second {
+			p.lan.t.Errorf("%s, a client is accepted after %v", situation, took)
+		}
+	}
+	withLAN(t, 0, func(l *lan) {
+		p := l.add(node.Config{Data: l.t.TempDir()}, Config{})
+		wantWait(p, "with a new folder")
+		other := l.add(node.Config{Data: l.t.TempDir()}, Config{})
+		time.Sleep(10 * time.Second)
+		other.stop()
+		wantWait(p.restart(), "with another machine in the folder")
+	})
+}
