@@ -148,7 +148,7 @@ func (a *attempts) sync() error {
 	if a.file == nil {
 		return nil
 	}
-	if err := syncData(a.file); err != nil {
+	if err := disk.SyncData(a.file); err != nil {
 		return bookmark.SaveError(err)
 	}
 	return nil

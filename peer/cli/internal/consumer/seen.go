@@ -323,7 +323,7 @@ func (v *valuesSeen) save() error {
 	if err == nil {
 		_, err = file.Write(v.unsaved)
 		if err == nil && v.synced && v.hasEvent {
-			err = syncData(file)
+			err = disk.SyncData(file)
 		}
 		err = errors.Join(err, file.Close())
 	}
