@@ -19,8 +19,8 @@
 // exception is a resume file that no longer exists, for example because its folder was removed. The next run then has no
 // position from which to repeat lines, so printing continues.
 //
-// If the position has advanced only past skipped messages, it is written to FILE.idle, which causes far fewer disk writes. See
-// [Store.Pass].
+// A position without lines is overwritten in place in FILE.idle, which causes far fewer disk writes. That is the case for
+// skipped messages (see [Store.Pass]), with --exec, and behind a [Pipe]. The intervals at which FILE follows are in refresh.go.
 //
 // [Slots] stores the position in the file "stdout" of a data folder. It writes the lines first, and then a checkpoint in one of
 // three slots. The slots are preallocated, so this also works on a full disk. The live slot is updated after each write, and

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"time"
 
 	"hearsay/internal/lazy"
@@ -29,6 +30,9 @@ const nextSuffix = ".new"
 // Print writes the new position to a write-ahead file, FILE.new. It then writes the lines, and renames FILE.new to the resume
 // file. A run that is killed in between leaves FILE.new behind. If the output is a regular file, its length tells the next run
 // whether the lines were written.
+//
+// If the output is [io.Discard], as with --exec or behind a [Pipe], there are no lines to repair. Most
+// calls of Print then only overwrite a slot in FILE.idle, and the resume file follows within seconds.
 type File struct {
 	// Log receives an error if the resume file no longer exists and cannot be written. Set it before the first Print.
 	Log *slog.Logger
@@ -38,11 +42,15 @@ type File struct {
 	regular regularFile // out, if it is a regular file; else nil
 	found   string      // the position at which the last run ended, possibly damaged; empty if there was none
 	blank   bool        // the resume file exists, but is empty or has NUL bytes, as after a power cut
-	failed  bool        // the last write of a position failed, and that error has been logged
+	synced  bool        // SyncEachWrite was called
 
-	stored    string    // the position in the resume file; empty if there is none
-	idle      idleFile  // FILE.idle, which may hold a later position than stored
-	refreshed time.Time // when Pass last wrote the resume file
+	mu        sync.Mutex  // guards the files, and the fields of this group
+	failed    bool        // the last write of a position failed, and that error has been logged
+	stored    string      // the position in the resume file; empty if there is none
+	idle      idleFile    // FILE.idle, which may hold a later position than stored
+	printedAt time.Time   // when the position of a Print last went to the resume file
+	refreshed time.Time   // when the resume file last got a position, other than the first of a reader
+	timer     *time.Timer // nil unless a refresh is scheduled
 
 	write func(name string, data []byte, mode fs.FileMode) error // writes FILE.new
 }
@@ -121,7 +129,10 @@ func ReadFile(path string) (string, error) {
 
 // SyncEachWrite makes Print sync the position to disk. After a power cut, the resume file then has an earlier position instead
 // of being empty.
-func (f *File) SyncEachWrite() { f.write = WriteSynced }
+func (f *File) SyncEachWrite() {
+	f.synced = true
+	f.write = WriteSynced
+}
 
 // Start implements [Store].
 func (f *File) Start() (string, error) {
@@ -164,9 +175,8 @@ func (f *File) length() int64 {
 	return n
 }
 
-// Print implements [Store].
-func (f *File) Print(lines []byte, behind Cursor) error {
-	position := behind.Position()
+// replace writes the lines, and replaces the resume file with one that has the position after them.
+func (f *File) replace(lines []byte, position string) error {
 	next := []byte(position)
 	// If this call fails, the output may end anywhere between the old and the new position. Forget
 	// both positions in memory until it succeeds. Close then writes nothing, and the next run can
@@ -185,17 +195,29 @@ func (f *File) Print(lines []byte, behind Cursor) error {
 			f.Log.Error("the resume file cannot be written: the next run will not know where this one ended", "err", err)
 		}
 		f.failed = true
-		return writeLines(f.out, lines)
+		return f.writeUnlocked(lines)
 	}
 	f.failed = false
-	if err := writeLines(f.out, lines); err != nil {
+	if err := f.writeUnlocked(lines); err != nil {
 		return errors.Join(err, f.recover()) // recover removes a partly written line
 	}
 	if err := disk.Rename(f.next(), f.path); err != nil {
 		return SaveError(err)
 	}
 	f.stored = position
+	f.retireIdle()
 	return nil
+}
+
+// writeUnlocked releases f.mu while it writes the lines, so that Close does not wait for a terminal
+// that is blocked. No refresh can begin meanwhile, because only a File without output schedules one.
+func (f *File) writeUnlocked(lines []byte) error {
+	if f.out == io.Discard {
+		return nil
+	}
+	f.mu.Unlock()
+	defer f.mu.Lock()
+	return writeLines(f.out, lines)
 }
 
 // Show implements [Store].
