@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"net/http/httptest"
 	"testing"
+	"unicode/utf8"
 
 	"hearsay/peer/node"
 )
@@ -33,6 +34,21 @@ func TestAFeedRestoresTheTextOfABinaryPayload(t *testing.T) {
 			t.Fatalf("%sis read as %+v, want %+v", short, got.Message, want)
 		}
 	}
+}
+
+func TestInvalidBytesAreReplacedAsInAConversionToRunes(t *testing.T) {
+	// These are the bytes at which the rules of UTF-8 change.
+	edges := []byte("\x00\x7f\x80\x8f\x90\x9f\xa0\xbf\xc0\xc1\xc2\xdf\xe0\xed\xef\xf0\xf4\xf5\xff")
+	var extend func(payload []byte)
+	extend = func(payload []byte) {
+		if got, want := replaceInvalid(payload), string(bytes.Runes(payload)); got != want {
+			t.Fatalf("%q becomes %q, want %q", payload, got, want)
+		}
+		for i := 0; i < len(edges) && len(payload) < utf8.UTFMax; i++ {
+			extend(append(payload, edges[i]))
+		}
+	}
+	extend(nil)
 }
 
 // BenchmarkLargePayloads reads a history of 100 messages of 60 KiB through a client.
