@@ -19,6 +19,15 @@ type Disk interface {
 	Remove(name string) error
 }
 
+// Padder writes beyond the appended bytes of a Disk's most recently created file. See [Saver.PadWith].
+type Padder interface {
+	// AppendPadded appends p, and writes padding behind it. The next append begins at the end of p, and overwrites the padding.
+	// p and the padding's head are one write. After an error, any part may have been written.
+	AppendPadded(name string, p, padding []byte) error
+	// Trim truncates the file to the bytes that were appended.
+	Trim(name string) error
+}
+
 // File is an entry of a Disk.
 type File struct {
 	Name string

@@ -16,6 +16,7 @@
 //	local      A message is local if this peer published it, or if a sender handed it over to this peer.
 //	hold       At startup, the dates of unacknowledged local messages move forward by the downtime. That shift is a hold.
 //	torn       An unfinished write at the end of a segment is torn. It was never synced, so it does not count as damage.
+//	padding    Bytes behind the records of the open segment, which the next records overwrite. They make small syncs cheaper.
 //	retired    A retired segment is no longer named by the marker, and is waiting to be deleted.
 //	weight     The number of bytes that a record or a segment counts toward the size limit.
 //	core time  The time by the running peer's own clock, which ignores changes of the wall clock after startup.
@@ -24,6 +25,7 @@
 //
 //	record.go, format.go   Define [Record] and its encoding.
 //	scanner.go             Finds the intact records of a segment, and distinguishes a torn write from damage.
+//	padding.go             Writes the padding, and recognizes what a power cut has left of it.
 //	decoder.go             Decodes an intact record into a Record.
 //	folder.go              Lists the segments, and detects missing and truncated ones. See [ReadFolder].
 //	marker.go              Reads and updates the marker.
@@ -59,7 +61,7 @@
 // # Invariants
 //
 //   - The first [Saver.Saved] records would survive a power cut.
-//   - A run never writes to a segment of an earlier run. Nothing is truncated or overwritten.
+//   - A run never writes to a segment of an earlier run. No record is truncated or overwritten.
 //   - The folder has the newest messages that fit the size limit, in whatever order they were added.
 //   - Damage destroys only the records that it touches.
 //   - An index is only a cache. A message counts as lost only after the segment itself has been read.

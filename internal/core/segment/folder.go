@@ -18,7 +18,7 @@ type Segment struct {
 	File
 	Messages int
 	Damaged  int64 // bytes that belong to no intact record
-	Torn     int64 // bytes of an unfinished write at the end, which was never acknowledged
+	Torn     int64 // bytes at the end that were never acknowledged: an unfinished write, or padding
 	Missing  int   // how many segments directly before this one were deleted by something other than a peer
 	Err      error // the error that kept part of the file from being read
 
@@ -30,6 +30,7 @@ type Segment struct {
 	weight int64         // how many bytes the segment counts toward the size limit
 	synced int64         // how many bytes of the segment are known to have been synced
 	values bool          // the segment may contain a kept value
+	padded bool          // the torn bytes are only padding; not set if the segment was loaded from its index
 	ages   ages          // the histogram of publication times; zero while the segment is open
 	copied bool          // the messages that are still needed have been copied to a later segment
 
@@ -39,6 +40,14 @@ type Segment struct {
 	partial  bool    // extent omits messages or has corrected times, so no index file is written
 	checks   int     // how often the segment was rescanned because a reader found damage
 	failures int     // how many rescans in a row have failed
+}
+
+// Unfinished returns the size of an unfinished write at the end of the segment. Padding alone is none.
+func (s *Segment) Unfinished() int64 {
+	if s.padded {
+		return 0
+	}
+	return s.Torn
 }
 
 // ErrLaterFormat is returned for a folder to which a later release has written.

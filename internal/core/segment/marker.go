@@ -64,9 +64,12 @@ type marking struct {
 // folderSynced records that the folder's file names, including the marker, would survive a power cut.
 func (m *marking) folderSynced() { m.oldestSynced = max(m.oldestSynced, m.oldestWritten) }
 
-// Stop records the size of the newest segment in the name of the marker file, so that the next run can detect truncation. Call
-// it after the final sync.
+// Stop removes the padding of the newest segment. It records that segment's size in the name of the marker file, so that the next
+// run can detect truncation. Call it after the final sync.
 func (s *Saver) Stop() {
+	if s.writing {
+		s.trimPadding()
+	}
 	if s.status.Syncs > 0 {
 		s.writeMarker()
 	}

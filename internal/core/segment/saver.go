@@ -40,7 +40,7 @@ type SaverConfig struct {
 // Saver writes records to segments, reports which records are synced, and deletes old segments. It has no clock and no
 // goroutine. The caller must call Step after adding records, and at each Deadline.
 //
-// A run never writes to the segments of an earlier run, and nothing is truncated. After a failed write or sync, the state of the
+// A run never writes to the segments of an earlier run, and no record is truncated. After a failed write or sync, the state of the
 // file is unknown, so the saver writes all unsynced records again to a new segment.
 type Saver struct {
 	disk Disk
@@ -51,6 +51,9 @@ type Saver struct {
 	writing    bool      // the last segment is open
 	syncedOnce bool      // the open segment and its file name have been synced at least once
 	number     uint64    // the number of the next segment
+
+	padder Padder // nil unless PadWith was called
+	pad    padState
 
 	run  uint64        // the random ID of this run; it is stored in each segment header
 	skew time.Duration // added to timestamps when saving; nonzero if the clock was behind the saved data
@@ -249,6 +252,7 @@ func (s *Saver) save(now time.Time, waiting bool) error {
 	if !waiting && !full && !s.Full() && now.Sub(s.syncedAt) < s.interval() {
 		return nil
 	}
+	s.renewPadding()
 	if err := s.disk.Sync(s.last().Name); err != nil {
 		return err
 	}
@@ -311,6 +315,7 @@ func (s *Saver) open(now time.Time) error {
 // close ends the open segment, if there is one.
 func (s *Saver) close() {
 	if s.writing {
+		s.trimPadding()
 		s.ages.finish(s.last())
 		s.indexClosed()
 	}
@@ -342,7 +347,7 @@ func (s *Saver) write(records []byte) error {
 		segment.newest = later(segment.newest, newest.time().Add(-s.skew))
 	}
 	segment.Size += int64(len(records))
-	if err := s.disk.Append(segment.Name, records); err != nil {
+	if err := s.appendRecords(records); err != nil {
 		return err
 	}
 	s.status.Written += uint64(len(records))

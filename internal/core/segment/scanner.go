@@ -55,6 +55,10 @@ func (s *scanner) record() encoded {
 			s.rest = s.rest[len(e):]
 			return e
 		}
+		if s.endsInPadding(skipped > 0) {
+			s.segment.Damaged += skipped
+			return nil
+		}
 		if skipped == 0 {
 			cutShort = short
 		}
@@ -66,6 +70,25 @@ func (s *scanner) record() encoded {
 		s.segment.Damaged += skipped
 	}
 	return nil
+}
+
+// endsInPadding ends the scan if the bytes at the start of s.rest were never overwritten by a synced record. Any later records
+// were not synced either, so the rest of the segment is torn.
+func (s *scanner) endsInPadding(afterDamage bool) bool {
+	t := tail{s.segment.id, s.next - int64(len(s.rest)), s.rest}
+	atRecord := !afterDamage || bytes.HasPrefix(t.bytes, t.id.salt[:])
+	if !atRecord || t.offset < s.segment.synced || s.segment.Err != nil {
+		return false
+	}
+	padded := s.next == s.end && t.isPadding()
+	if !padded && !t.startsWithHead() && !t.hasFillerInRecord() {
+		return false
+	}
+	s.segment.Torn += s.end - t.offset
+	s.segment.padded = padded
+	s.rest = nil
+	s.next = s.end
+	return true
 }
 
 // here returns the record at the start of s.rest, if it is intact. Otherwise short reports whether the record looks like a write
