@@ -237,10 +237,15 @@ func (f *Folder) Create(name string) error {
 
 // Append writes to the file that was created last.
 func (f *Folder) Append(_ string, p []byte) error {
-	if _, err := f.open.Write(p); err != nil {
+	return f.write(p, len(p))
+}
+
+// write writes p behind the appended bytes of the open file. The first appended bytes of p then count among them.
+func (f *Folder) write(p []byte, appended int) error {
+	if _, err := f.open.WriteAt(p, f.ahead.size); err != nil {
 		return err
 	}
-	if offset, size := f.ahead.grow(len(p)); size > 0 {
+	if offset, size := f.ahead.grow(appended); size > 0 {
 		return startWriteback(f.open, offset, size)
 	}
 	return nil
@@ -253,7 +258,7 @@ func (f *Folder) Sync(name string) error {
 	if name != f.openName {
 		return errors.Join(syncPath(path, os.O_WRONLY), SyncFolder(f.path))
 	}
-	if err := f.open.Sync(); err != nil {
+	if err := SyncData(f.open); err != nil {
 		return err
 	}
 	// Writes and syncs to a deleted file still succeed, but the data is lost when the process exits.

@@ -81,7 +81,7 @@ func (c *folderContent) report() *folderReport {
 }
 
 func reportSegment(s *segment.Segment) segmentReport {
-	r := segmentReport{Name: s.Name, Bytes: s.Size, Records: s.Messages, DamagedBytes: s.Damaged, TornBytes: s.Torn, MissingBefore: s.Missing}
+	r := segmentReport{Name: s.Name, Bytes: s.Size, Records: s.Messages, DamagedBytes: s.Damaged, TornBytes: s.Unfinished(), MissingBefore: s.Missing}
 	if s.Err != nil {
 		r.Error = s.Err.Error()
 	}
