@@ -36,6 +36,8 @@ type Config struct {
 	Memory quantity.Bytes
 	// SyncEvery is the flag of the peers with a disk, for their logs. Zero is a second.
 	SyncEvery time.Duration
+	// Padding has the peers with a disk pad their open segment, as they do on ext4.
+	Padding bool
 	// Limits, from 2 to 16, takes the place of each limit on the evidence of loss, and of a position's room for publishers. So a
 	// short run crosses them. Zero leaves them as they are.
 	Limits int

@@ -35,6 +35,7 @@ type disk struct {
 	erased    bool // EraseSegment was called.
 	scrambled bool // A power cut has kept later bytes and lost earlier ones, which looks like damage.
 	failed    bool // A write has failed.
+	reordered int  // How often a power cut has left padding in a sector before one with records.
 }
 
 type file struct {
@@ -44,6 +45,7 @@ type file struct {
 	named  bool     // The file's directory entry is synced.
 	former []string // The file's earlier names since the folder's last sync. A power cut may restore one.
 	marker bool
+	padded padded
 }
 
 // sector is the number of bytes that a disk writes atomically.
@@ -91,12 +93,16 @@ func (d *disk) Create(name string) error {
 func (d *disk) Append(name string, p []byte) (err error) {
 	d.listed = nil
 	d.countAppend()
+	f := d.find(name)
+	if f != nil {
+		p = f.overwritePadding(p)
+	}
 	if d.limited && len(p) > d.room {
 		p = p[:d.room]
 		d.failed = true
 		err = errDiskFull
 	}
-	if f := d.find(name); f != nil {
+	if f != nil {
 		f.bytes = append(f.bytes, p...)
 		d.room -= len(p)
 		d.written.addBytes(p)
@@ -106,7 +112,8 @@ func (d *disk) Append(name string, p []byte) (err error) {
 
 func (d *disk) Sync(name string) error {
 	if f := d.find(name); f != nil {
-		f.synced = len(f.bytes)
+		f.synced = len(f.bytes) - f.padded.size
+		f.padded = padded{size: f.padded.size, syncedEnd: len(f.bytes)}
 		if f.named && name == d.created {
 			return nil
 		}
@@ -191,6 +198,7 @@ func (d *disk) cutPower() {
 	d.removed = nil
 	d.files = slices.DeleteFunc(d.files, func(f *file) bool { return !f.named && d.rng.IntN(2) == 0 })
 	for _, f := range d.files {
+		d.tearPadding(f)
 		d.tear(f)
 		f.synced = len(f.bytes)
 		f.named = true

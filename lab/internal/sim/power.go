@@ -99,6 +99,10 @@ func (st *hostStorage) restore(keys *outbox.Keys) {
 	}
 	saver.SyncEvery(h.w.cfg.SyncEvery)
 	contents := saver.Found()
+	if h.w.cfg.Padding {
+		saver.PadWith(h.disk)
+		h.checkDamageIsReal(&contents)
+	}
 	if _, missing := contents.Damage(); missing > 0 && !h.disk.erased {
 		panic(fmt.Sprintf("%s misses %d segments, and none was erased", h.Name, missing))
 	}

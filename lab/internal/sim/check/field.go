@@ -59,6 +59,7 @@ func (s *Schedule) fields() []field {
 		{"share", choice{&s.share, "yes", "no"}, 0, 0},
 		{"roster", choice{&s.rosters, "yes", "no"}, 0, 0},
 		{"sync-every", &s.SyncEvery, float64(time.Second), float64(time.Hour)},
+		{"padding", choice{&s.Padding, "yes", "no"}, 0, 0},
 	}
 }
 

@@ -42,7 +42,7 @@ var ordinaryVerbs = []Verb{
 // checkOrdinary returns an error if the schedule leaves the conditions of the promise.
 func (s *Schedule) checkOrdinary() error {
 	for _, f := range s.fields() {
-		if !f.value().IsZero() && !slices.Contains([]string{"ordinary", "share", "bandwidth"}, f.name) {
+		if !f.value().IsZero() && !slices.Contains([]string{"ordinary", "share", "bandwidth", "padding"}, f.name) {
 			return fmt.Errorf("an ordinary schedule has data folders and default settings: leave out %q", f.name)
 		}
 	}
