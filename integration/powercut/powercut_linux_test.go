@@ -63,6 +63,8 @@ func TestAPowerCutLosesNothingThatWasAcknowledged(t *testing.T) {
 		for _, s := range senders {
 			wantSaved(t, s)
 		}
+		run(t, program, "data", "check", a.path("data"))
+		run(t, program, "data", "check", b.path("data"))
 		a, b = b, a // they return in the other order
 		a.start("--join", b.listen)
 		wantValues(t, senders, a)
