@@ -165,7 +165,7 @@ func (g *group) placeRivals(now time.Time) (placed bool) {
 		r.placing = append(r.placing, newPlacing(now, log, string(s)))
 	}
 	if !placeAll(r.placing, log) {
-		g.peer.wakeAt(now.Add(pollEvery))
+		g.poll(now)
 		return false
 	}
 	r.pending = false

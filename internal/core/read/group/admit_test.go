@@ -118,6 +118,7 @@ func TestAMemberCountsALossOfSeveralShardsOnceAndAddsUpLaterOnes(t *testing.T) {
 	s, a, _ := newSite(t)
 	w := a.join(Options{})
 	for range 2 {
+		w.group.wake() // as the shard does that finds the loss
 		w.noteLoss(readers.Losses{Missed: 1, Gaps: 2, Transient: 3}, "gone")
 		w.noteLoss(readers.Losses{Missed: 1, Transient: 3}, "")
 		s.settle()

@@ -88,7 +88,7 @@ func (g *group) saveAddedFilters(now time.Time, m *Member) (saved bool, err erro
 		}
 		addsAgain := g.mayHaveLostRecords(start.Temporary)
 		r.Gap = r.Gap || addsAgain
-		err := g.peer.set(now, g.name, outbox.Post{Topic: g.recordTopic(start, i, read), Text: r.text(), Transient: start.Temporary})
+		err := g.set(now, outbox.Post{Topic: g.recordTopic(start, i, read), Text: r.text(), Transient: start.Temporary})
 		if errors.Is(err, outbox.ErrBusy) {
 			return false, nil
 		}

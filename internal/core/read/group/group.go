@@ -1,10 +1,14 @@
 package group
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
+
+	"hearsay/internal/core/kv/values"
+	"hearsay/internal/core/send/outbox"
 )
 
 // group is one peer's state for a consumer group that has members at this peer.
@@ -12,39 +16,61 @@ type group struct {
 	peer      *Peer
 	name, key string
 	members   []*Member // the members at this peer
+	rest      rest
 
-	roster   roster // all reachable members, including those at this peer
-	admitted roster // the members that are active or paused
-	active   roster // the members that can be assigned shards
+	roster      roster // all reachable members, including those at this peer
+	admitted    roster // the members that are active or paused
+	active      roster // the members that can be assigned shards
+	staleRoster bool   // a token of the group has changed since the roster was read
 
-	revision uint64 // the value table's revision when the board was last updated
-	board    board
-	starts   starts
-	rivals   rivals
-	standby  standby
+	revision     uint64 // the value table's revision when the board was last updated
+	board        board
+	boardChanged bool // a record has changed since the board was last examined
+	starts       starts
+	rivals       rivals
+	standby      standby
 
 	shards [SharedShards]*shard // the shards that members at this peer have claimed
 	dealt  [SharedShards]*Member
 }
 
 // readBoard updates g.board, the local copy of the group's records, from the table of retained values. It does not read the
-// records from the log, because a log reader would block at every missing message. It reports whether a record has changed.
-func (g *group) readBoard() (changed bool) {
-	log := g.peer.cfg.Log
-	for _, v := range log.ValueTable().Since(g.revision) {
-		if rest, ours := strings.CutPrefix(v.Topic, g.key); !ours || !strings.HasPrefix(rest, "/") {
-			continue
-		}
-		changed = true
-		e := g.board.take(new(log.MessageOf(v)))
-		if e == nil || e.Shard == startShard {
-			g.starts.stale = true
-		} else if s := g.shards[e.Shard]; s != nil {
-			s.join(e)
-		}
+// records from the log, because a log reader would block at every missing message.
+func (g *group) readBoard() {
+	table := g.peer.cfg.Log.ValueTable()
+	for _, v := range table.Since(g.revision) {
+		g.readRecord(v)
 	}
-	g.revision = log.ValueTable().Revision()
-	return changed
+	g.revision = table.Revision()
+}
+
+// readRecord updates g.board with a change of the table, if that is a new record of the group.
+func (g *group) readRecord(v *values.Value) {
+	rest, ours := strings.CutPrefix(v.Topic, g.key)
+	if !ours || !strings.HasPrefix(rest, "/") || v.Revision <= g.revision {
+		return
+	}
+	g.wake()
+	g.revision = v.Revision
+	g.boardChanged = true
+	e := g.board.take(new(g.peer.cfg.Log.MessageOf(v)))
+	if e == nil || e.Shard == startShard {
+		g.starts.stale = true
+	} else if s := g.shards[e.Shard]; s != nil {
+		s.join(e)
+	}
+}
+
+// expireRoster has the roster read again in the next turn.
+func (g *group) expireRoster() {
+	g.wake()
+	g.staleRoster = true
+}
+
+// touchTokens is called when a token of a member at this peer changes.
+func (g *group) touchTokens() {
+	g.expireRoster()
+	g.peer.wrote = true
 }
 
 // see updates the list of members and reassigns the shards.
@@ -99,9 +125,9 @@ func (g *group) member(id string) *Member {
 }
 
 func (g *group) tend(now time.Time) {
-	changed := g.readBoard()
 	g.tendStarts(now)
-	g.tendAdditions(now, changed)
+	g.tendAdditions(now, g.boardChanged)
+	g.boardChanged = false
 	for _, m := range g.members {
 		// After a partition, the group has settled on a definition with another number of shards than this member uses.
 		if m.token.admitted() && len(g.starts.all) == 1 && g.starts.current.Shards != m.token.Shards {
@@ -150,6 +176,7 @@ func (g *group) tendShard(now time.Time, i int) {
 
 // stop saves the open shards and ends all members without waiting, because the peer is shutting down.
 func (g *group) stop(now time.Time, why error) {
+	g.wake()
 	for _, m := range g.members {
 		if m.attempting && m.options.WithdrawOnStop {
 			m.Withdraw()
@@ -176,7 +203,32 @@ func (g *group) close(now time.Time, last *Member) {
 	if len(g.admitted) == 0 && g.starts.temporary() {
 		g.reportAbandoned(now, last)
 		for _, e := range g.board {
-			g.peer.remove(now, e)
+			g.remove(now, e)
 		}
 	}
+}
+
+// set queues a hidden retained value. It reports failures to the operator, except outbox.ErrBusy and outbox.ErrReplaced.
+func (g *group) set(now time.Time, post outbox.Post) error {
+	g.wake()
+	p := g.peer
+	post.Keep = true
+	post.Hidden = true
+	err := p.cfg.Set(now, &post)
+	switch {
+	case err == nil:
+		p.wrote = true
+	case errors.Is(err, outbox.ErrBusy):
+		g.poll(now)
+	case !errors.Is(err, outbox.ErrReplaced):
+		p.limits["group-record"]++
+		p.cfg.Report(Report{Group: g.name, Err: fmt.Errorf("its position cannot be saved, so the next member repeats more: %w", err)})
+	}
+	return err
+}
+
+// remove deletes a record, unless the record's writer has replaced it in the meantime.
+func (g *group) remove(now time.Time, e *entry) {
+	post := outbox.Post{Topic: e.value.Topic, Replaces: e.value.ID(), Transient: e.value.Transient || e.Shard != startShard}
+	_ = g.set(now, post) // After a failure, a later call removes the record.
 }

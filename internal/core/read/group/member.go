@@ -12,6 +12,7 @@ import (
 )
 
 // Member is one consumer in a group. Its methods must be called on the event loop, before that turn's call of Peer.Tend.
+// A method that changes the member must wake its group.
 type Member struct {
 	group   *group
 	options Options
@@ -73,6 +74,7 @@ func (m *Member) DelaysMessages() bool {
 
 // Take appends the member's next messages to list, until the window of unacknowledged messages is full.
 func (m *Member) Take(now time.Time, list []journal.Message) []journal.Message {
+	m.group.wake()
 	m.state.Ready = false
 	shards := m.group.shards[:m.token.Shards]
 	for idle := 0; idle < len(shards) && len(m.unconfirmed) < m.options.Window; {
@@ -117,7 +119,10 @@ func (m *Member) Confirm(now time.Time, count int) {
 }
 
 // Alive records a heartbeat from the member.
-func (m *Member) Alive(now time.Time) { m.signAt = now }
+func (m *Member) Alive(now time.Time) {
+	m.group.wake()
+	m.signAt = now
+}
 
 // Attempt counts one attempt at the oldest unacknowledged message. It returns that message's total attempts across all
 // members, or 0 if no message is unacknowledged.
@@ -132,6 +137,7 @@ func (m *Member) Attempt(now time.Time) int {
 
 // Withdraw undoes the last Attempt.
 func (m *Member) Withdraw() {
+	m.group.wake()
 	m.attempting = false
 	if len(m.unconfirmed) > 0 {
 		m.unconfirmed[0].withdraw()
@@ -141,6 +147,7 @@ func (m *Member) Withdraw() {
 // NoteError sets the error that the member's shard records show as the reason for making no progress. An empty text clears
 // it.
 func (m *Member) NoteError(text string) {
+	m.group.wake()
 	m.attempting = m.attempting && text == ""
 	m.lastError = cut(text, maxError)
 	m.givenUp.note(m.group.peer.cfg.Log.Now(), m.lastError)
@@ -151,6 +158,7 @@ func (m *Member) Leave() { m.end(ErrLeft) }
 
 func (m *Member) end(why error) {
 	if m.err == nil {
+		m.group.wake()
 		m.err = why
 		m.token.Active = false
 		m.token.Paused = false
@@ -245,7 +253,7 @@ func (m *Member) announce() {
 		return
 	}
 	peer := m.group.peer
-	peer.touchTokens()
+	m.group.touchTokens()
 	peer.cfg.Presence.Release(m.serial)
 	if m.gone {
 		m.state.Err = m.err

@@ -197,8 +197,8 @@ func TestOfTwoStartsTheEarlierCounts(t *testing.T) {
 	s.isCut = false
 	s.wait(10 * time.Second)
 	s.want(late.work(), "1")
-	if got := late.State(); got.Lost != (readers.Losses{}) || len(a.groups[0].starts.all) != 1 {
-		t.Errorf("it is %+v, among %d starts", got, len(a.groups[0].starts.all))
+	if got := late.State(); got.Lost != (readers.Losses{}) || len(a.groups[Key("g")].starts.all) != 1 {
+		t.Errorf("it is %+v, among %d starts", got, len(a.groups[Key("g")].starts.all))
 	}
 }
 

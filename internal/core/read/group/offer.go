@@ -97,7 +97,9 @@ func (a *answer) tend(now time.Time, p *Peer) {
 		if !p.passed(now, a.checkAt) {
 			return
 		}
-		if changed := a.records.readBoard(); changed || a.checkAt.IsZero() || !a.stillHasJobs(now, p.cfg.Log) {
+		a.records.readBoard()
+		if a.records.boardChanged || a.checkAt.IsZero() || !a.stillHasJobs(now, p.cfg.Log) {
+			a.records.boardChanged = false
 			a.beginSearch()
 		}
 	}

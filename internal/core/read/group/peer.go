@@ -1,12 +1,12 @@
 package group
 
 import (
-	"errors"
 	"fmt"
+	"maps"
 	"slices"
-	"strings"
 	"time"
 
+	"hearsay/internal/core/deadline"
 	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/member/presence"
 	"hearsay/internal/core/read/readers"
@@ -57,23 +57,25 @@ type Report struct {
 // Peer manages the members of all consumer groups at one peer.
 type Peer struct {
 	cfg     Config
-	groups  []*group
+	groups  map[string]*group // by their keys
+	agenda  agenda
 	cursors readers.Set[*shard] // the cursors of the open shards
 	joined  int                 // the number of members that have joined; used for member IDs
 	limits  map[string]uint64
 
 	inquiries int       // the number of inquiries that this peer has opened; used for their IDs
 	answers   []*answer // one for each open inquiry of another peer that names this one
-	revision  uint64    // the value table's revision when it was last searched for inquiries
+	revision  uint64    // the value table's revision when its changes were last read
 
-	staleRosters bool      // a token of a group has changed
-	wrote        bool      // this turn has set a value, or changed a token
-	more         bool      // a cursor's queue was full, so the log may have more messages for it
-	due          time.Time // see Deadline
+	wrote bool      // this turn has set a value, or changed a token
+	more  bool      // a cursor's queue was full, so the log may have more messages for it
+	due   time.Time // see Deadline; while a group is tended, the deadline of that group
 }
 
 // NewPeer returns a peer without members. Until one joins, it only answers the inquiries of other peers.
-func NewPeer(cfg Config) *Peer { return &Peer{cfg: cfg, limits: map[string]uint64{}} }
+func NewPeer(cfg Config) *Peer {
+	return &Peer{cfg: cfg, groups: map[string]*group{}, limits: map[string]uint64{}}
+}
 
 // Join adds a member. A later call of Tend admits or rejects it. Tend calls changed whenever the member's State changes.
 func (p *Peer) Join(now time.Time, options Options, changed func()) (*Member, error) {
@@ -94,7 +96,7 @@ func (p *Peer) Join(now time.Time, options Options, changed func()) (*Member, er
 	m.position = p.positionNow(now, options.History)
 	m.group = p.groupOf(options.Name)
 	m.group.members = append(m.group.members, m)
-	p.touchTokens()
+	m.group.touchTokens()
 	return m, nil
 }
 
@@ -105,11 +107,14 @@ func (p *Peer) positionNow(now time.Time, history bool) string {
 }
 
 func (p *Peer) groupOf(name string) *group {
-	if i := slices.IndexFunc(p.groups, func(g *group) bool { return g.name == name }); i >= 0 {
-		return p.groups[i]
+	key := Key(name)
+	if g := p.groups[key]; g != nil {
+		return g
 	}
-	g := &group{peer: p, name: name, key: Key(name)}
-	p.groups = append(p.groups, g)
+	g := &group{peer: p, name: name, key: key}
+	g.readBoard()
+	p.groups[key] = g
+	p.agenda.add(g)
 	return g
 }
 
@@ -123,66 +128,87 @@ func (p *Peer) Idle() bool {
 
 // See notifies the Peer of changes in presence. The caller must call Tend later in the same turn.
 func (p *Peer) See(changes []presence.Change) {
-	if !p.Active() {
-		return
-	}
 	for _, c := range changes {
-		p.staleRosters = p.staleRosters || strings.HasPrefix(c.Name, Prefix)
-		for _, g := range p.groups {
-			if g.key == c.Name {
-				g.notePresence(c)
-			} else if strings.HasPrefix(c.Name, g.key) {
-				g.standby.stale = true
-			}
+		g := p.groups[keyOf(c.Name)]
+		if g == nil {
+			continue
+		}
+		g.expireRoster()
+		if c.Name == g.key {
+			g.notePresence(c)
+		} else {
+			g.standby.stale = true
 		}
 	}
 }
 
-// Tend advances all groups. Call it in every turn of the event loop, after the log and presence have processed the input.
+// Tend advances the groups that do not rest (rest.go). Call it in every turn of the event loop, after the log and presence have processed the input.
 // Tend reports whether it set a retained value or changed a presence token. If so, the caller must publish the values first,
 // then advance presence, and then run another turn.
 func (p *Peer) Tend(now time.Time) (wrote bool) {
 	p.due = time.Time{}
+	revision := p.revision
 	p.tendAnswers(now)
 	if p.Active() {
-		p.tendGroups(now)
+		p.tendGroups(now, revision)
 	}
 	wrote = p.wrote
 	p.wrote = false
 	return wrote
 }
 
-func (p *Peer) tendGroups(now time.Time) {
+// tendGroups tends the groups that are awake. The last turn has read the value table up to the given revision.
+func (p *Peer) tendGroups(now time.Time, revision uint64) {
 	p.more = false
 	p.cursors.Turn(p.cfg.Log, func() time.Time { return now }, (*shard).fill)
 	p.readRosters()
-	for _, g := range p.groups {
-		g.tend(now)
+	for _, v := range p.cfg.Log.ValueTable().Since(revision) {
+		if g := p.groups[keyOf(v.Topic)]; g != nil {
+			g.readRecord(v)
+		}
 	}
-	p.groups = slices.DeleteFunc(p.groups, func(g *group) bool { return len(g.members) == 0 })
+	p.agenda.wakeDue(now)
+	answersDue := p.due
+	for _, g := range p.agenda.awake {
+		p.due = time.Time{}
+		g.tend(now)
+		p.agenda.setDeadline(g, p.due)
+		if len(g.members) == 0 {
+			delete(p.groups, g.key)
+		}
+	}
+	p.agenda.endTurn(now)
+	p.due = deadline.Earlier(answersDue, p.agenda.deadline())
 	p.wakeAt(p.cursors.Deadline())
 	if p.more {
 		p.wakeAt(now)
 	}
 }
 
+// readRosters updates the rosters that are stale. It parses only the tokens of those groups.
 func (p *Peer) readRosters() {
-	if !p.staleRosters {
+	isStale := func(g *group) bool { return g != nil && g.staleRoster }
+	if !slices.ContainsFunc(p.agenda.awake, isStale) {
 		return
 	}
-	p.staleRosters = false
-	byKey := rosters(p.cfg.Presence.Tokens())
-	for _, g := range p.groups {
-		g.see(byKey[g.key])
+	isKnown := func(t presence.Token) bool { return !isStale(p.groups[t.Name]) }
+	byKey := rosters(slices.DeleteFunc(p.cfg.Presence.Tokens(), isKnown))
+	for _, g := range p.agenda.awake {
+		if g.staleRoster {
+			g.staleRoster = false
+			g.wake()
+			g.see(byKey[g.key])
+		}
 	}
 }
 
 // Stop saves the progress of all members, and ends them. The caller must then release their presence tokens.
 func (p *Peer) Stop(now time.Time, why error) {
-	for _, g := range p.groups {
-		g.stop(now, why)
+	for _, key := range slices.Sorted(maps.Keys(p.groups)) {
+		p.groups[key].stop(now, why)
 	}
-	p.groups = nil
+	clear(p.groups)
+	p.agenda = agenda{}
 	p.answers = nil
 }
 
@@ -198,9 +224,7 @@ func (p *Peer) Deadline() time.Time {
 func (p *Peer) Limits() map[string]uint64 { return p.limits }
 
 func (p *Peer) wakeAt(t time.Time) {
-	if !t.IsZero() && (p.due.IsZero() || t.Before(p.due)) {
-		p.due = t
-	}
+	p.due = deadline.Earlier(p.due, t)
 }
 
 // passed reports whether time t has been reached. If not, it schedules a call of Tend for t.
@@ -210,32 +234,4 @@ func (p *Peer) passed(now, t time.Time) bool {
 		return false
 	}
 	return true
-}
-
-func (p *Peer) touchTokens() {
-	p.staleRosters = true
-	p.wrote = true
-}
-
-// set queues a hidden retained value. It reports failures to the operator, except outbox.ErrBusy and outbox.ErrReplaced.
-func (p *Peer) set(now time.Time, group string, post outbox.Post) error {
-	post.Keep = true
-	post.Hidden = true
-	err := p.cfg.Set(now, &post)
-	switch {
-	case err == nil:
-		p.wrote = true
-	case errors.Is(err, outbox.ErrBusy):
-		p.wakeAt(now.Add(pollEvery))
-	case !errors.Is(err, outbox.ErrReplaced):
-		p.limits["group-record"]++
-		p.cfg.Report(Report{Group: group, Err: fmt.Errorf("its position cannot be saved, so the next member repeats more: %w", err)})
-	}
-	return err
-}
-
-// remove deletes a record, unless the record's writer has replaced it in the meantime.
-func (p *Peer) remove(now time.Time, e *entry) {
-	post := outbox.Post{Topic: e.value.Topic, Replaces: e.value.ID(), Transient: e.value.Transient || e.Shard != startShard}
-	_ = p.set(now, e.Group, post) // After a failure, a later call removes the record.
 }

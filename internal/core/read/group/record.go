@@ -29,8 +29,14 @@ const startShard = -1
 // Key returns the token name that a group's members use. It is also the topic prefix of the group's records.
 func Key(name string) string {
 	sum := sha256.Sum256([]byte(name))
-	return Prefix + hex.EncodeToString(sum[:12])
+	return Prefix + hex.EncodeToString(sum[:keyBytes])
 }
+
+// keyBytes is how many bytes of the hash of a group's name its key has.
+const keyBytes = 12
+
+// keyOf returns the part of a topic or of a token's name that is a group's key, if it belongs to a group.
+func keyOf(name string) string { return name[:min(len(name), len(Prefix)+2*keyBytes)] }
 
 func startTopic(key, start string) string { return key + "/start/" + start }
 

@@ -102,7 +102,7 @@ func (s *shard) save(now time.Time, urgent bool) error {
 		post.Headers = []wire.Header{{Key: urgentHeader, Value: "1"}}
 		v.urgentAt = now
 	}
-	err := g.peer.set(now, g.name, post)
+	err := g.set(now, post)
 	if errors.Is(err, outbox.ErrBusy) {
 		return err
 	}
@@ -131,7 +131,7 @@ func (s *shard) removeCovered(now time.Time) {
 	for _, e := range slices.Clone(g.board) {
 		ours := e.Shard == s.index || e.Shard >= s.holder.token.Shards
 		if ours && e.value.Topic != s.topic && age(&e.value, now) > removeAfter && s.replaces(now, e) {
-			g.peer.remove(now, e)
+			g.remove(now, e)
 		}
 	}
 }

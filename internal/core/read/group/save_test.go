@@ -141,11 +141,11 @@ func TestTheBoardDoesNotWaitAtAHoleAmongTheEvents(t *testing.T) {
 	b.send("1")
 	s.isCut = true
 	b.send("lost")
-	b.posts = append(b.posts, outbox.Post{Topic: startTopic(Key("g"), "other"), Text: a.groups[0].starts.current.text()})
+	b.posts = append(b.posts, outbox.Post{Topic: startTopic(Key("g"), "other"), Text: a.groups[Key("g")].starts.current.text()})
 	s.settle()
 	a.log.Receive(b.self, b.self.Last())
-	if s.settle(); len(a.groups[0].starts.all) != 2 {
-		t.Errorf("the board has %d starts, and the table %d", len(a.groups[0].starts.all), a.starts())
+	if s.settle(); len(a.groups[Key("g")].starts.all) != 2 {
+		t.Errorf("the board has %d starts, and the table %d", len(a.groups[Key("g")].starts.all), a.starts())
 	}
 }
 

@@ -73,6 +73,7 @@ type shard struct {
 	givenUp  GivenUp // the value in the shard's last record
 
 	atEnd     bool                   // the last fill has reached the end of the log
+	caughtUp  bool                   // the last call of ready has found that the holder has received all messages
 	backlog   map[wire.Origin]uint64 // the last event of each publisher that the peer had when the shard was opened
 	lateAt    time.Time              // when the last late event arrived; see restFor
 	restUntil time.Time              // delivery is delayed until then; zero unless the cursor's queue may have a late event
@@ -101,7 +102,7 @@ func (s *shard) claimHasStood(now time.Time) bool {
 	if peer.cfg.Presence.Complete(now) {
 		return peer.passed(now, s.claimedAt.Add(claimFor))
 	}
-	peer.wakeAt(now.Add(pollEvery))
+	s.group.poll(now)
 	return now.Sub(s.claimedAt) >= restFor
 }
 
@@ -177,7 +178,11 @@ func (s *shard) join(e *entry) {
 }
 
 func (s *shard) fill() {
+	queued := s.cursor.Queued()
 	_, lost := s.cursor.Fill(s.group.peer.cfg.Log)
+	if s.cursor.Queued() != queued || s.cursor.AtEnd() != s.atEnd || lost != (readers.Losses{}) {
+		s.group.wake()
+	}
 	s.noteLoss(lost, s.cursor.Cause())
 	s.atEnd = s.cursor.AtEnd()
 }
@@ -206,6 +211,7 @@ func (s *shard) noteLate(_ *journal.Reader, queue []journal.Message, first int) 
 // ready skips the messages that the holder must not get, and reports whether a message is available for the holder.
 func (s *shard) ready(now time.Time) bool {
 	peer := s.group.peer
+	s.caughtUp = false
 	for len(s.pending) < maxPending {
 		if len(s.cursor.Rest()) == 0 {
 			if !peer.passed(now, s.restUntil) {
@@ -217,7 +223,8 @@ func (s *shard) ready(now time.Time) bool {
 				peer.more = true
 			}
 			if len(s.cursor.Rest()) == 0 {
-				if !s.stopsAt(nil) && s.atEnd {
+				s.caughtUp = !s.stopsAt(nil) && s.atEnd
+				if s.caughtUp {
 					s.transients.reach(now)
 				}
 				return false

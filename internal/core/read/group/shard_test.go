@@ -138,13 +138,14 @@ func TestRecordsAreHiddenValuesAndOnlyARealFailureIsReported(t *testing.T) {
 			},
 			Report: func(Report) { reports++ },
 		})
-		p.remove(noon, &entry{record: record{Shard: startShard}})
+		g := &group{peer: p}
+		g.remove(noon, &entry{record: record{Shard: startShard}})
 		busy := errors.Is(answer, outbox.ErrBusy)
 		failed := answer != nil && !busy && !errors.Is(answer, outbox.ErrReplaced)
 		if !post.Keep || !post.Hidden || post.Transient || p.wrote != (answer == nil) || (reports > 0) != failed || p.due.Equal(noon.Add(pollEvery)) != busy {
 			t.Errorf("%v: the deletion of a start is %+v, with %d reports and the deadline %v", answer, post, reports, p.due)
 		}
-		p.remove(noon, &entry{})
+		g.remove(noon, &entry{})
 		if !post.Transient {
 			t.Error("the deletion of a progress record is stored like an event")
 		}

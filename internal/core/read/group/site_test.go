@@ -37,6 +37,8 @@ type machine struct {
 	unsynced bool          // its disk does not sync
 	isOld    bool          // it has no members, and answers no inquiry, like an earlier release
 	reports  []Report
+
+	tend func(now time.Time) (wrote bool) // Peer.Tend, unless a test wraps it
 }
 
 func newSite(t *testing.T) (s *site, a, b *machine) { return newSiteWithLogs(t, [2]int{}) }
@@ -55,6 +57,7 @@ func newSiteWithLogs(t *testing.T, bytes [2]int) (s *site, a, b *machine) {
 			Set:       m.set,
 			Report:    func(r Report) { m.reports = append(m.reports, r) },
 		})
+		m.tend = m.Tend
 		s.machines[i] = m
 	}
 	s.wait(10 * time.Second)
@@ -102,7 +105,7 @@ func (m *machine) turn(other *machine) (published bool) {
 	})
 	m.See(m.presence.Changes())
 	if !m.isOld {
-		published = m.Tend(s.now) || published
+		published = m.tend(s.now) || published
 	}
 	for _, post := range m.posts {
 		s.version++

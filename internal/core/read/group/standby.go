@@ -273,7 +273,7 @@ func (g *group) publishInquiry(now time.Time, peers []string) {
 	q.WaitedMS = b.waited.Milliseconds()
 	text, _ := json.Marshal(q) // strings and numbers cannot fail
 	post := outbox.Post{Topic: inquiryTopic(g.key, cfg.Self.ID()), Text: text, Transient: true, TTL: max(cfg.Retain, standByLimit)}
-	if g.peer.set(now, g.name, post) == nil { // After a failure, the next review tries again.
+	if g.set(now, post) == nil { // After a failure, the next review tries again.
 		b.inquiry = q
 		b.renewedAt = now
 	}
@@ -282,7 +282,7 @@ func (g *group) publishInquiry(now time.Time, peers []string) {
 func (g *group) closeInquiry(now time.Time) {
 	b := &g.standby
 	post := outbox.Post{Topic: inquiryTopic(g.key, g.peer.cfg.Self.ID()), Transient: true}
-	_ = g.peer.set(now, g.name, post) // After a failure, the inquiry ends by its age.
+	_ = g.set(now, post) // After a failure, the inquiry ends by its age.
 	b.inquiry = inquiry{}
 	b.awaited = ""
 }

@@ -93,7 +93,7 @@ func (g *group) tendStarts(now time.Time) {
 	}
 	switch {
 	case len(s.all) > 1 && !g.chooseStart(now):
-		g.peer.wakeAt(now.Add(pollEvery))
+		g.poll(now)
 		return
 	case len(s.all) == 0 && s.current != nil: // The other side of a partition removed the start record.
 		_ = g.setStart(now, s.current) // a failure is already reported, and is retried later
@@ -132,7 +132,7 @@ func (g *group) chooseStart(now time.Time) (chosen bool) {
 		losers = list
 	}
 	for _, lost := range losers {
-		g.peer.remove(now, lost.start)
+		g.remove(now, lost.start)
 	}
 	return true
 }
@@ -193,7 +193,7 @@ func placeAll(list []placing, log *journal.Log) (done bool) {
 // later events do.
 func (g *group) setStart(now time.Time, start *record) error {
 	transient := start.Temporary || planted.On(planted.UnsavedStart)
-	return g.peer.set(now, g.name, outbox.Post{Topic: startTopic(g.key, start.Start), Text: start.text(), Transient: transient})
+	return g.set(now, outbox.Post{Topic: startTopic(g.key, start.Start), Text: start.text(), Transient: transient})
 }
 
 // setLasting makes a temporary start record permanent, so that the group remains after its members leave.
@@ -210,7 +210,7 @@ func (m *Member) WaitWhile(condition func() bool) { m.waitsWhile = condition }
 // admit makes a joining member active or paused, once the group has a start record. An error rejects the member.
 func (g *group) admit(now time.Time, m *Member) error {
 	cfg := &g.peer.cfg
-	g.peer.wakeAt(now.Add(pollEvery))
+	g.poll(now)
 	if m.waitsWhile != nil && m.waitsWhile() {
 		m.admitBy = now.Add(admitWithin)
 	}
@@ -224,7 +224,7 @@ func (g *group) admit(now time.Time, m *Member) error {
 	}
 	if !m.informed { // The roster may predate the complete view, so wait one turn for a new roster.
 		m.informed = true
-		g.peer.staleRosters = true
+		g.expireRoster()
 		g.peer.wakeAt(now)
 		return nil
 	}

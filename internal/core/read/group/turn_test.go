@@ -26,7 +26,7 @@ func TestAJoiningMemberWaitsOneTurnWithACompleteViewAndThenPolls(t *testing.T) {
 		due            time.Duration
 	}{{false, true, 0}, {true, false, pollEvery}, {false, false, 0}} {
 		a.loading = step.loading
-		if wrote := a.Tend(s.now); wrote != step.wrote || m.State().Admitted || a.Deadline().Sub(s.now) != step.due || a.staleRosters == step.loading {
+		if wrote := a.Tend(s.now); wrote != step.wrote || m.State().Admitted || a.Deadline().Sub(s.now) != step.due || m.group.staleRoster == step.loading {
 			t.Errorf("turn %d wrote: %t, the member is %+v, and the deadline is in %v", i, wrote, m.State(), a.Deadline().Sub(s.now))
 		}
 	}
@@ -35,15 +35,15 @@ func TestAJoiningMemberWaitsOneTurnWithACompleteViewAndThenPolls(t *testing.T) {
 	}
 }
 
-func TestOnlyATokenOfAGroupMakesThePeerReadTheRosterAgain(t *testing.T) {
+func TestOnlyATokenOfItsGroupMakesThePeerReadTheRosterAgain(t *testing.T) {
 	_, a, _ := newSite(t)
-	a.join(Options{})
-	for _, name := range []string{"a user's name", Key("g")} {
+	g := a.join(Options{}).group
+	for _, name := range []string{"a user's name", Key("another"), Key("g")} {
 		var change presence.Change
 		change.Name = name
 		a.See([]presence.Change{change})
-		if a.staleRosters != (name == Key("g")) {
-			t.Errorf("after a change of %q, the roster is stale: %t", name, a.staleRosters)
+		if g.staleRoster != (name == Key("g")) {
+			t.Errorf("after a change of %q, the roster is stale: %t", name, g.staleRoster)
 		}
 	}
 	if a.Stop(noon, ErrLeft); !a.Deadline().IsZero() {
@@ -201,6 +201,7 @@ func TestAnOpenShardSavesWhatItLearnsFromTheOtherSide(t *testing.T) {
 	site.wait(2 * saveEvery)
 	s := g.shards[0]
 	other := record{Shards: 1, Start: s.start, Position: behind(3, 0), GivenUp: storedGivenUp{Text: GivenUpPrefix + "no paper"}}
+	g.wake() // as readRecord does
 	s.join(g.board.take(&journal.Message{Topic: "other", Text: other.text(), Published: site.now}))
 	if saves, _ := a.saves(site.settle); saves != 1 || marks(t, s.saving.position) != "3 0" || s.givenUp.Text != other.GivenUp.Text {
 		t.Errorf("the shard is saved %d times, as %s", saves, s.saving.text)
@@ -213,6 +214,7 @@ func TestAnIdleShardHandsOverOnlyTheLastSecondOfTransientMessages(t *testing.T) 
 	a.send("1")
 	w.work()
 	s.wait(5 * time.Second)
+	w.Alive(s.now) // The group has rested, and catches up when it wakes.
 	if got := w.group.shards[0].transients; s.now.Sub(got.since) != handoverSlack || len(got.taken) > 0 {
 		t.Errorf("the shard would hand over %+v", got)
 	}
