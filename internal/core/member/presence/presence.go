@@ -200,6 +200,22 @@ func (s *State) Tokens() []Token {
 	return s.view.appendTokens(append([]Token(nil), s.own.tokens...))
 }
 
+// TokensNamed is like Tokens, but copies only the tokens that have one of the given names.
+func (s *State) TokensNamed(names map[string]bool) (list []Token) {
+	add := func(tokens []Token) {
+		for i := range tokens {
+			if names[tokens[i].Name] {
+				list = append(list, tokens[i])
+			}
+		}
+	}
+	add(s.own.tokens)
+	for _, origin := range s.view.origins(func(*holder) bool { return true }) {
+		add(s.view.holders[origin].tokens)
+	}
+	return list
+}
+
 // Changes returns the changes to the view since the last call. Changes are recorded only while the view is wanted.
 func (s *State) Changes() []Change {
 	changes := s.view.changes

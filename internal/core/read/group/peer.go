@@ -187,12 +187,16 @@ func (p *Peer) tendGroups(now time.Time, revision uint64) {
 
 // readRosters updates the rosters that are stale. It parses only the tokens of those groups.
 func (p *Peer) readRosters() {
-	isStale := func(g *group) bool { return g != nil && g.staleRoster }
-	if !slices.ContainsFunc(p.agenda.awake, isStale) {
+	stale := map[string]bool{}
+	for _, g := range p.agenda.awake {
+		if g.staleRoster {
+			stale[g.key] = true
+		}
+	}
+	if len(stale) == 0 {
 		return
 	}
-	isKnown := func(t presence.Token) bool { return !isStale(p.groups[t.Name]) }
-	byKey := rosters(slices.DeleteFunc(p.cfg.Presence.Tokens(), isKnown))
+	byKey := rosters(p.cfg.Presence.TokensNamed(stale))
 	for _, g := range p.agenda.awake {
 		if g.staleRoster {
 			g.staleRoster = false
