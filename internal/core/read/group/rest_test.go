@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/core/log/journaltest"
 	"hearsay/internal/core/send/outbox"
 	"hearsay/internal/core/wire"
 )
@@ -42,6 +43,11 @@ func tellStory(t *testing.T, seed uint64, mayRest bool) *story {
 			s.disturb(m)
 		}
 		s.wait(pick(s, 0, 0, time.Millisecond, 70*time.Millisecond, 700*time.Millisecond, 3*time.Second))
+	}
+	s.wait(5 * time.Second)
+	for _, m := range s.machines {
+		m.Stop(s.now, ErrLeft)
+		s.note("%s stops, and sets %v", m.self.Name, m.posts)
 	}
 	return s
 }
@@ -179,5 +185,36 @@ func TestAJobWakesOnlyItsOwnGroup(t *testing.T) {
 	a.Tend(s.now)
 	if !m.State().Ready || !slices.Equal(a.agenda.awake, []*group{m.group}) {
 		t.Errorf("the member is %+v, and %d groups are awake", m.State(), len(a.agenda.awake))
+	}
+}
+
+func TestALossWakesAGroupAlthoughNoJobFollows(t *testing.T) {
+	s, a, _ := newSiteWithLogs(t, [2]int{smallLog, smallLog})
+	w := a.join(jobsOnly)
+	s.wait(5 * time.Second)
+	a.publish(wire.Head{Topic: "jobs"}, "evicted before the next turn")
+	for range 64 {
+		a.publish(wire.Head{Topic: "camera"}, strings.Repeat("x", smallLog/32))
+	}
+	a.Tend(s.now)
+	if w.State().Lost.Missed == 0 {
+		t.Errorf("the member is %+v", w.State())
+	}
+}
+
+func TestAPausedMemberResumesInTheTurnInWhichTheOtherMachineIsFoundStopped(t *testing.T) {
+	s, here, there := newSite(t)
+	backlog := journaltest.NewPublisher(2)
+	there.join(jobsAlone)
+	here.catchUpFor(time.Second, backlog)
+	w := here.join(jobsAlone)
+	s.isCut = true
+	here.catchUpFor(time.Minute, backlog)
+	s.settle() // A group stays awake for one turn after its deadline.
+	wasPaused := w.token.Paused
+	here.learnRecord(there.self.Name, there.self, nil)
+	here.Tend(s.now)
+	if !wasPaused || !w.token.Active {
+		t.Errorf("the member was paused: %t, and has the token %+v", wasPaused, w.token)
 	}
 }
