@@ -2,6 +2,7 @@ package bookmark
 
 import (
 	"io"
+	"os"
 	"path/filepath"
 	"time"
 
@@ -48,7 +49,7 @@ func (f *File) saveInPlace(position string) bool {
 		interval = refreshSynced
 	}
 	left := interval - time.Since(f.printedAt)
-	if f.out != io.Discard || f.stored == "" || left <= 0 {
+	if f.out != io.Discard || f.stored == "" || left <= 0 || f.wasRemoved() {
 		return false
 	}
 	err := f.idle.write(f.stored, position)
@@ -63,6 +64,16 @@ func (f *File) saveInPlace(position string) bool {
 		f.timer = time.AfterFunc(left, f.refresh)
 	}
 	return true
+}
+
+// wasRemoved reports whether a user has removed the resume file, or the idle file while that is
+// open. A position in the idle file counts only if both exist.
+func (f *File) wasRemoved() bool {
+	_, err := os.Stat(f.path)
+	if err == nil && f.idle.file != nil {
+		_, err = os.Stat(f.idle.path)
+	}
+	return err != nil
 }
 
 // Pass implements [Store].

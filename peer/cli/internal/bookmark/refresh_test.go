@@ -214,6 +214,17 @@ func TestAPositionWithoutASlotGoesToTheResumeFile(t *testing.T) {
 	})
 }
 
+func TestTheNextMessageBringsARemovedFileBack(t *testing.T) {
+	for _, suffix := range []string{"", idleSuffix} {
+		withQuietFile(t, func(t *testing.T, f quietFile, _ time.Duration) {
+			f.handle("a", "b")
+			must(t, os.Remove(f.path+suffix))
+			f.handle("c", "d")
+			f.want("c", "d")
+		})
+	}
+}
+
 func TestRemovedFilesReturnAndARemovedFolderIsLogged(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("Windows does not remove an open file.")
