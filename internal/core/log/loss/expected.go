@@ -41,3 +41,9 @@ func (e *Evidence) Expected(log Log) iter.Seq[Expected] {
 // IsGone reports whether a message that never reached this peer is known to be gone. It is also
 // true if a later message of the same publisher is known to be gone.
 func (e *Evidence) IsGone(publisher, seq uint64) bool { return e.absences.gone.seq(publisher) >= seq }
+
+// MayBeGone is like IsGone, but is also true for a message that is so old that a full table may have
+// dropped its record. Either way, readers of its time are warned.
+func (e *Evidence) MayBeGone(publisher, seq uint64, published time.Duration) bool {
+	return e.IsGone(publisher, seq) || published <= e.watermark.at+timing.DateError
+}

@@ -49,6 +49,11 @@ type mark struct {
 	AgeMS     int64  `json:"age_ms"`
 }
 
+// published returns when the message was published. The mark's age counts from madeAt.
+func (m mark) published(madeAt time.Duration) time.Duration {
+	return madeAt - time.Duration(min(max(m.AgeMS, 0), wire.MaxTTL.Milliseconds()))*time.Millisecond
+}
+
 // answered is the last answer that another peer has sent to this peer.
 type answered struct {
 	calledAt   time.Time // when the answered call was made; zero if there is no answer
@@ -142,7 +147,7 @@ func (r *Roster) updateAnswer(now time.Time, last *answered, m *journal.Message)
 func (r *Roster) compareMarks(now time.Time, marks []mark, madeAt time.Time, q lack.Query) (lacked uint64, needed bool) {
 	log := r.peer.Log
 	for _, m := range marks {
-		published := log.Instant(madeAt) - time.Duration(min(max(m.AgeMS, 0), wire.MaxTTL.Milliseconds()))*time.Millisecond
+		published := m.published(log.Instant(madeAt))
 		var upto uint64
 		passed := false // The log has a message of this publisher from after the end of the read.
 		if o := log.OriginOf(m.Publisher); o != nil && o.Upto > 0 {

@@ -42,9 +42,21 @@ func partingMarks(headers []wire.Header) (marks []mark) {
 // stoppedWithBacklog returns the stopped machines that have messages which the log lacks, and the query may need.
 func (r *Roster) stoppedWithBacklog(now time.Time, q lack.Query) (list []distantPeer) {
 	for _, m := range r.directory(now).machines {
-		if _, needed := r.compareMarks(now, m.parting[:], m.Written, q); needed && !r.isOwn(m) && !r.near(now)[m.Topic] {
+		if _, needed := r.compareMarks(now, r.backlogOf(m), m.Written, q); needed && !r.isOwn(m) && !r.near(now)[m.Topic] {
 			list = append(list, distantPeer{key: m.Topic, name: m.Name, listed: true, missing: true})
 		}
 	}
 	return list
+}
+
+// backlogOf returns the parting marks of m, except for messages that have left the other peers' logs. A peer with higher limits
+// than theirs lacks those too, although the machine has passed them on.
+func (r *Roster) backlogOf(m *Machine) (marks []mark) {
+	log := r.peer.Log
+	for _, last := range m.parting {
+		if last.Seq > 0 && !log.Evidence().MayBeGone(last.Publisher, last.Seq, last.published(log.Instant(m.Written))) {
+			marks = append(marks, last)
+		}
+	}
+	return marks
 }
