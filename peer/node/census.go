@@ -15,7 +15,7 @@ const maxEarlyEnds = maxWhoAnswers / 4
 type census struct {
 	asked       time.Time
 	askedByWall time.Time
-	mayEndEarly bool // The request may end before its timeout.
+	loading     bool // When it asked, the node could still find neighbors, and records of machines.
 
 	heard      map[string]Member // The answers by peer ID, including this node's own.
 	unanswered map[string]bool   // The IDs of the neighbors that an answer names, and that have not answered.
@@ -26,12 +26,10 @@ type census struct {
 func (n *Node) beginCensus(now time.Time) *census {
 	own := n.describe(now)
 	c := &census{
-		asked: now, askedByWall: n.shell.Clock.WallNow(),
+		asked: now, askedByWall: n.shell.Clock.WallNow(), loading: own.State == LogLoading,
 		heard: map[string]Member{}, unanswered: map[string]bool{}, clocks: []memberClock{{name: own.Name}},
 	}
-	isRare := n.services.countWho(now) <= maxEarlyEnds
-	// A node that is loading may still find neighbors, and records of machines.
-	c.mayEndEarly = isRare && own.State != LogLoading
+	n.services.countWho(now)
 	c.add(own)
 	return c
 }
@@ -72,15 +70,20 @@ func (n *Node) collect(answers *Answers, c *census) bool {
 	return false
 }
 
-// hasHeardAll reports whether each neighbor that an answer names, and each listed machine, has answered.
+// hasHeardAll reports whether each neighbor that an answer names, and each listed machine, has answered. It is
+// false while the site has many requests: see maxEarlyEnds.
 func (n *Node) hasHeardAll(answers *Answers, c *census) (all bool) {
-	if !c.mayEndEarly || len(c.unanswered) > 0 {
+	if c.loading || len(c.unanswered) > 0 {
 		return false
 	}
 	present := roll.Runs{}
 	for _, m := range c.heard {
 		present[ID(m.ID)] = m.Name
 	}
-	err := n.shell.Call(answers.ctx, func(now time.Time) { all = len(n.roster.Machines(now, present)) == 0 })
+	err := n.shell.Call(answers.ctx, func(now time.Time) {
+		asks := &n.services.asks
+		isRare := asks.whoCount <= maxEarlyEnds && !asks.whoWasBusy
+		all = isRare && len(n.roster.Machines(now, present)) == 0
+	})
 	return err == nil && all
 }

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -58,6 +59,25 @@ func TestMembersInALoopStaysBelowTheLimitOfAnswers(t *testing.T) {
 			if list, _ := l.nodes[i%2].timedMembers(t); len(list.Members) != 3 {
 				t.Fatalf("request %d gets %+v", i, list)
 			}
+		}
+	})
+}
+
+func TestMembersDoesNotEndEarlyAfterABusySecond(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := meshOf(t, 3, onRoster)
+		var askers sync.WaitGroup
+		for range maxWhoAnswers - 2 {
+			askers.Go(func() { _, _ = l.nodes[1].Members(t.Context()) })
+		}
+		askers.Wait()
+		time.Sleep(100 * time.Millisecond)
+		if _, took := l.nodes[0].timedMembers(t); took < DefaultMembersFor {
+			t.Errorf("the next request ends after %v", took)
+		}
+		time.Sleep(2 * time.Second)
+		if _, took := l.nodes[0].timedMembers(t); took > DefaultMembersFor/2 {
+			t.Errorf("a later request takes %v", took)
 		}
 	})
 }

@@ -179,6 +179,7 @@ func (n *Node) describe(now time.Time) Member {
 func (v *services) countWho(now time.Time) int {
 	a := &v.asks
 	if now.Sub(a.whoSince) >= time.Second {
+		a.whoWasBusy = a.whoCount > maxWhoAnswers/2 && now.Sub(a.whoSince) < 2*time.Second
 		a.whoSince = now
 		a.whoCount = 0
 	}

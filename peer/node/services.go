@@ -36,6 +36,7 @@ type asks struct {
 	refused atomic.Uint64 // calls of Ask that were refused at MaxAsks
 
 	// Only the event loop accesses these fields.
+	whoWasBusy  bool      // the window before had more than half of maxWhoAnswers
 	whoSince    time.Time // the start of the current one-second rate limit window
 	whoCount    int       // Members requests received in that window
 	whoDeclined uint64    // the total of Members requests that this peer did not answer
