@@ -88,18 +88,15 @@ func (c *client) open(p, connack *packet.Packet) error {
 		return err
 	}
 	c.input.free() // Only the will's payload points into the packet, and accept has copied that.
-	waitsForSite := !s.skipsSite()
-	if waitsForSite {
-		select {
-		case <-s.ready:
-		case <-c.ctx.Done():
-			return context.Cause(c.ctx)
-		}
+	select {
+	case <-s.ready:
+	case <-c.ctx.Done():
+		return context.Cause(c.ctx)
 	}
 	if err := c.openFarEnd(p, connack); err != nil {
 		return err
 	}
-	if waitsForSite && (!p.Login.Clean || c.session.persistent) {
+	if !p.Login.Clean || c.session.persistent {
 		s.awaitValues(c.ctx)
 	}
 	// Read the stored sessions and wills first, so that this connection gets a higher number than the client's earlier ones.

@@ -15,22 +15,21 @@ func (p *peer) restart() *peer {
 	return l.add(node.Config{Name: p.Name(), Data: folder}, Config{})
 }
 
-// dialing is enough time for a starting peer to try all addresses of the test's LAN.
-const dialing = 100 * time.Millisecond
-
 func TestTheOnlyMachineOfASiteAcceptsClientsRightAfterItsRestart(t *testing.T) {
 	withLAN(t, 0, func(l *lan) {
 		p := l.add(node.Config{Data: l.t.TempDir()}, Config{})
 		p.connect("till", persistent).subscribe(1, "t")
 		time.Sleep(10 * time.Second)
 		p = p.restart()
-		time.Sleep(dialing)
 		began := time.Now()
-		p.connect("pub").say("t", "after")
+		panel := p.connect("panel")
+		panel.subscribe(1, "t")
+		p.connect("pub").retain("t", "after")
 		till := p.resume("till")
-		if took := time.Since(began); took > 500*time.Millisecond {
-			l.t.Errorf("two connections and a message take %v", took)
+		if took := time.Since(began); took > 2*soleSearch {
+			l.t.Errorf("three connections, a subscription and a retained message take %v", took)
 		}
+		panel.want("after")
 		till.want("after")
 	})
 }
@@ -38,7 +37,6 @@ func TestTheOnlyMachineOfASiteAcceptsClientsRightAfterItsRestart(t *testing.T) {
 func TestAPeerThatMayBelongToASiteLooksForItBeforeItAcceptsClients(t *testing.T) {
 	wantWait := func(p *peer, situation string) {
 		began := time.Now()
-		time.Sleep(dialing)
 		p.connect("pub")
 		if took := time.Since(began); took < time.Second {
 			p.lan.t.Errorf("%s, a client is accepted after %v", situation, took)
@@ -51,5 +49,19 @@ func TestAPeerThatMayBelongToASiteLooksForItBeforeItAcceptsClients(t *testing.T)
 		time.Sleep(10 * time.Second)
 		other.stop()
 		wantWait(p.restart(), "with another machine in the folder")
+	})
+}
+
+func TestAMachineThatWasAloneFindsTheSessionsOfANewOne(t *testing.T) {
+	withLAN(t, 0, func(l *lan) {
+		first := l.add(node.Config{Data: l.t.TempDir()}, Config{})
+		time.Sleep(10 * time.Second)
+		first.stop()
+		added := l.add(node.Config{Data: l.t.TempDir()}, Config{})
+		till := added.connect("till", persistent)
+		till.subscribe(1, "t")
+		till.leave()
+		time.Sleep(10 * time.Second)
+		first.restart().resume("till")
 	})
 }

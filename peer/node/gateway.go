@@ -27,7 +27,7 @@ func (n *Node) core() *gateway.Core {
 		Wake:          func(f gateway.Feed) { f.(*Feed).sub.reader.Wake() },
 		Losses:        lossesOf, CountLoss: n.reading.losses.add, LossesCounted: n.reading.losses.total, Readiness: n.readiness,
 		OpenValues: n.reading.openValues, Copies: n.reading.copies,
-		ResumeAlone: n.shell.Mesh.ResumeAlone,
+		ResumeAlone: n.resumeAlone,
 		Linger:      func() { n.lingering.allowed.Store(true) },
 		AdmitClient: n.admitClient, CheckDoors: n.checkDoors, Confine: n.confine,
 		Join: n.joinOnceLoaded, WithMember: withMember, Crashes: func(w gateway.Worker) map[int]int { return w.(*Worker).crashes },
@@ -45,6 +45,12 @@ func (n *Node) readiness(ctx context.Context) (gateway.Readiness, error) {
 		m := n.shell.Mesh.Status(now)
 		return gateway.Readiness{Ready: m.Ready, Stopping: n.shell.Leaving(), Links: len(m.Links), AloneMS: aloneMS(n.monitor, now)}
 	})
+}
+
+func (n *Node) resumeAlone(now time.Time) {
+	if n.shell.Mesh.ResumeAlone(now) {
+		n.services.presence.state.EndSearch()
+	}
 }
 
 func (n *Node) joinOnceLoaded(ctx context.Context, options group.Options) (gateway.Worker, error) {

@@ -14,13 +14,15 @@ func (m *Mesh) knowsNoOtherMachine() bool {
 	return m.roster.ListsOnlyItself(m.Log().Now()) && m.overlay.Forlorn()
 }
 
-// ResumeAlone reports whether the peer has started on a data folder that has run before, and that knows no other machine. If so,
-// it may set values from now on, without waiting for those of a neighbor. A new folder may be about to join a site, so it does
-// not count.
-func (m *Mesh) ResumeAlone() bool {
-	isAlone := m.knowsNoOtherMachine() && m.roster.HasRunBefore()
-	m.values.known = m.values.known || isAlone
-	return isAlone
+// ResumeAlone ends the search for the values of other peers, if the peer has started on a data folder that has run before, and
+// that knows no other machine. It reports whether it did. A new folder may be about to join a site, so it searches on.
+func (m *Mesh) ResumeAlone(now time.Time) bool {
+	if !m.knowsNoOtherMachine() || !m.roster.HasRunBefore() {
+		return false
+	}
+	m.rounds.EndSearch()
+	m.Advance(now)
+	return true
 }
 
 // soleLeavesAt returns from when a stopping peer that knows no other machine waits for no neighbor. It is zero for all other

@@ -63,7 +63,7 @@ func (v *view) hasAllHeartbeats(now time.Time) bool {
 func (v *view) complete(now time.Time) bool {
 	switch {
 	case v.linkedAt.IsZero():
-		return now.Sub(v.started) >= aloneFor // without a link, no list can arrive
+		return v.searched || now.Sub(v.started) >= aloneFor // without a link, no list can arrive
 	case v.callDue || !v.calledAt.IsZero() && now.Sub(v.calledAt) < callFor:
 		return false
 	}

@@ -87,6 +87,9 @@ func New(self wire.Origin, name string, now time.Time) *State {
 	return s
 }
 
+// EndSearch stops the wait for a first link. Until one exists, the peer's own tokens count as the only ones.
+func (s *State) EndSearch() { s.view.searched = true }
+
 // Check returns an error if the name or the data is not valid for a token.
 func Check(name string, data []byte) error {
 	if err := wire.CheckTopic(name); err != nil {

@@ -33,6 +33,7 @@ type view struct {
 	limits  map[string]uint64
 
 	started  time.Time
+	searched bool      // State.EndSearch was called
 	linkedAt time.Time // when the peer got its first link; zero while it has none
 	callDue  bool      // the peer may not know every holder yet, and must send a "call" message
 	calledAt time.Time

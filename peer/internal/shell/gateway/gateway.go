@@ -106,9 +106,9 @@ type Core struct {
 	FillAll func() bool
 	// Wake is like FillAll, but for one feed.
 	Wake func(Feed)
-	// ResumeAlone reports whether the node has restarted on a data folder that knows no other machine. If
-	// so, writes of values no longer wait for the search for neighbors.
-	ResumeAlone func() bool
+	// ResumeAlone ends the node's search for the values and tokens of other peers, if it has restarted on a
+	// data folder that knows no other machine.
+	ResumeAlone func(now time.Time)
 	// SetOverlay sets the node's only Overlay. A nil argument removes it.
 	SetOverlay func(Overlay)
 }
