@@ -55,7 +55,10 @@ func (b *boards) boot(host int, name string, m *machine) *testNode {
 // settle waits until the peers have linked, and a roll call has ended.
 func (b *boards) settle() { time.Sleep(40 * time.Second) }
 
+// stop ends a peer cleanly, once the mesh has healed. A peer whose neighbors have all just been killed can tell nobody that it
+// stops, and rightly counts as missing.
 func (b *boards) stop(n *testNode) {
+	b.settle()
 	must(b.t, n.Close())
 	b.kill(n)
 }
@@ -175,7 +178,7 @@ func TestANewFolderReplacesOneAbsentMachineOfItsName(t *testing.T) {
 		b.kill(nodes[1])
 		b.want("pi missing", "pi missing")
 		folder := newMachine(t)
-		b.stop(b.bootAndSettle(21, "pi", folder))
+		b.stop(b.boot(21, "pi", folder))
 		b.boot(21, "pi", folder)
 		b.want("pi missing")
 	})
@@ -233,7 +236,7 @@ func TestARenamedMachineIsTheSameMachine(t *testing.T) {
 		b.want()
 		b.kill(n)
 		b.want("second missing")
-		b.stop(b.bootAndSettle(3, "third", folder))
+		b.stop(b.boot(3, "third", folder))
 		b.want("third stopped")
 		b.boot(4, "first", folder)
 		b.want()
@@ -258,7 +261,7 @@ func TestCopiesOfAFolderThatRunAtOnceAreSeparateMachines(t *testing.T) {
 	for _, name := range []string{"pi", "copy"} {
 		inBoards(t, func(t *testing.T, b *boards) {
 			folders := []*machine{newMachine(t)}
-			b.stop(b.bootAndSettle(1, "pi", folders[0]))
+			b.stop(b.boot(1, "pi", folders[0]))
 			folders = append(folders, folders[0].afterKill(), folders[0].afterKill())
 			nodes := []*testNode{b.boot(1, "pi", folders[0]), b.boot(2, name, folders[1])}
 			b.want()
@@ -337,7 +340,7 @@ func TestANodeWithAFolderIsListedUnlessItIsShortLivedOrUnlisted(t *testing.T) {
 func TestAnOldCopyUnderAnotherNameLeavesTheOriginalMissing(t *testing.T) {
 	inBoards(t, func(_ *testing.T, b *boards) {
 		folder := newMachine(b.t)
-		b.stop(b.bootAndSettle(1, "till", folder))
+		b.stop(b.boot(1, "till", folder))
 		image := folder.afterKill()
 		b.kill(b.bootAndSettle(1, "till", folder))
 		b.want("till missing")
