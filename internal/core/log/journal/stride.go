@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/log/position"
+	"hearsay/internal/core/wire"
 )
 
 // Stride stands for consecutive messages of a Reader that its Position cannot advance past yet,
@@ -16,6 +17,9 @@ type Stride struct {
 	marks      []position.Mark // the highest of each publisher, in the order of their last changes
 	missed     uint64
 	gaps       int
+
+	origin    wire.Origin // that of the last message from the log
+	publisher uint64      // Publisher(origin)
 
 	// newest and complete are the effects on the fields of Position with these names. They are zero
 	// if no message came from the log. Unless sure is true, complete can only lower that field.
@@ -41,7 +45,11 @@ func (s *Stride) Add(m *Message) {
 		s.raise(m.checkpoint.passed...)
 	}
 	if logged := m.logged(); logged.seq > 0 {
-		s.raise(position.Mark{Publisher: Publisher(logged.origin), Seq: logged.seq, Published: logged.published})
+		if logged.origin != s.origin {
+			s.origin = logged.origin
+			s.publisher = Publisher(logged.origin)
+		}
+		s.raise(position.Mark{Publisher: s.publisher, Seq: logged.seq, Published: logged.published})
 		s.date(logged.published, logged.published, !m.early)
 	}
 }
@@ -74,6 +82,10 @@ func (s *Stride) date(newest, complete time.Time, sure bool) {
 // raise records marks. Beyond maxMarksInMemory it forgets the oldest, as a Position does.
 func (s *Stride) raise(marks ...position.Mark) {
 	for _, mark := range marks {
+		if last := len(s.marks) - 1; last >= 0 && s.marks[last].Publisher == mark.Publisher && s.marks[last].Seq <= mark.Seq {
+			s.marks[last] = mark // Most messages follow one of the same publisher.
+			continue
+		}
 		for i, old := range slices.Backward(s.marks) {
 			if old.Publisher != mark.Publisher {
 				continue

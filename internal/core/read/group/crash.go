@@ -37,14 +37,9 @@ func (m *Member) blame(count int) {
 // messages, which are never redelivered.
 func (s *shard) blame(count int) {
 	var ids []string
-	for i := 0; count > 0 && len(ids) < maxAttempts; i++ {
-		p := &s.pending[i]
-		if !p.taken {
-			continue
-		}
-		count--
-		if !p.message.Transient {
-			ids = append(ids, p.message.ID())
+	for i := 0; i < count && len(ids) < maxAttempts; i++ {
+		if m := &s.pending[i].message; !m.Transient {
+			ids = append(ids, m.ID())
 		}
 	}
 	for _, id := range slices.Backward(ids) { // Count the oldest message last, so that a full list drops it last.

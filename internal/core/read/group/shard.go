@@ -1,7 +1,6 @@
 package group
 
 import (
-	"hash/fnv"
 	"slices"
 	"time"
 
@@ -30,28 +29,6 @@ const (
 	maxAttempts = 8
 )
 
-// ShardOf returns m's shard in a group with the given number of shards. All updates of one retained value go to the same
-// shard, so they stay in order.
-func ShardOf(m *journal.Message, shards int) int {
-	if shards == 1 {
-		return 0
-	}
-	h := fnv.New64a()
-	var seq uint64
-	if m.Kept {
-		_, _ = h.Write([]byte(m.Topic)) // a hash cannot fail
-	} else {
-		_, _ = h.Write([]byte(m.Origin))
-		seq = m.Seq
-	}
-	// The finalizer of SplitMix64. Without it, consecutive sequence numbers would map to shards in a regular pattern, and a
-	// publisher that rotates through its topics could send one topic to only a few shards.
-	x := h.Sum64() + seq*0x9e3779b97f4a7c15
-	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
-	x = (x ^ x>>27) * 0x94d049bb133111eb
-	return int((x ^ x>>31) % uint64(shards))
-}
-
 // shard is the state of a shard that a member at this peer has claimed.
 type shard struct {
 	group     *group
@@ -59,6 +36,7 @@ type shard struct {
 	holder    *Member
 	claimedAt time.Time
 	yielding  bool
+	sharder   sharder
 
 	start    string            // the ID of the start record on which the position is based
 	reading  reading           // what the position is valid for
@@ -66,7 +44,8 @@ type shard struct {
 	partials partials          // what members with other filters have handled
 	cursor   *readers.Reader   // nil until the shard is opened
 	position *journal.Position // the cursor's position
-	pending  []pending         // empty, or begins with a message that was delivered to the holder
+	pending  []pending         // the holder's unacknowledged messages, oldest first
+	unpassed int               // how many messages are in pending, or were skipped behind one of them
 	untold   Loss              // losses attached to skipped messages and not yet reported
 	withheld withheld          // a loss that the position must not pass yet
 	attempts []attempt
@@ -88,11 +67,14 @@ type shard struct {
 	saving     saving
 }
 
-// pending is a message that the shard has read, but that the position does not cover yet.
+// pending is a message that was delivered to the holder, and that the position does not cover yet.
 type pending struct {
 	message journal.Message
-	taken   bool // true if the message was delivered to the holder, false if it was skipped
 	shown   Loss // the loss from skipped messages that was reported with this message
+
+	// The shard has skipped these messages directly behind it. skips includes the transient ones.
+	skipped journal.Stride
+	skips   int
 }
 
 // claimHasStood reports whether competing claims have had enough time to arrive. A peer that has just reconnected waits
@@ -193,10 +175,7 @@ func (s *shard) fill() {
 // record arrives.
 func (s *shard) noteLate(_ *journal.Reader, queue []journal.Message, first int) []journal.Message {
 	now := s.group.peer.cfg.Log.Now()
-	late := func(m journal.Message) bool {
-		return !m.Current && m.Seq > s.backlog[m.Origin] && age(&m, now) > saveEvery
-	}
-	if !slices.ContainsFunc(queue[first:], late) {
+	if !s.hasLate(now, queue[first:]) {
 		return queue
 	}
 	// atEnd alone is not enough, because it is also false while the cursor is blocked.
@@ -208,11 +187,20 @@ func (s *shard) noteLate(_ *journal.Reader, queue []journal.Message, first int) 
 	return queue
 }
 
+func (s *shard) hasLate(now time.Time, list []journal.Message) bool {
+	for i := range list {
+		if m := &list[i]; !m.Current && age(m, now) > saveEvery && m.Seq > s.backlog[m.Origin] {
+			return true
+		}
+	}
+	return false
+}
+
 // ready skips the messages that the holder must not get, and reports whether a message is available for the holder.
 func (s *shard) ready(now time.Time) bool {
 	peer := s.group.peer
 	s.caughtUp = false
-	for len(s.pending) < maxPending {
+	for s.unpassed < maxPending {
 		if len(s.cursor.Rest()) == 0 {
 			if !peer.passed(now, s.restUntil) {
 				return false
@@ -234,21 +222,29 @@ func (s *shard) ready(now time.Time) bool {
 		if s.stopsAt(m) {
 			return false
 		}
-		if ShardOf(m, s.holder.token.Shards) == s.index && !peer.cfg.Log.HasRead(s.position, m) && !hasExpired(m, now) && !s.transients.covers(m) {
+		if s.sharder.shardOf(m, s.holder.token.Shards) == s.index && !peer.cfg.Log.HasRead(s.position, m) && !hasExpired(m, now) && !s.transients.covers(m) {
 			if !s.partials.covers(peer.cfg.Log, m) {
 				return true
 			}
 			s.saving.progressed = true // Save soon, because the message counts as backlog until our record covers it.
 		}
-		s.cursor.Give(1)
-		s.untold.add(s.lossOf(m))
-		if len(s.pending) == 0 {
-			s.cursor.Confirm(m)
-		} else {
-			s.pending = append(s.pending, pending{message: *m})
-		}
+		s.skip(m)
 	}
 	return false
+}
+
+// skip passes the cursor's next message m. The position follows once all messages before m are acknowledged.
+func (s *shard) skip(m *journal.Message) {
+	s.cursor.Give(1)
+	s.untold.add(s.lossOf(m))
+	if len(s.pending) == 0 {
+		s.cursor.Confirm(m)
+		return
+	}
+	last := &s.pending[len(s.pending)-1]
+	last.skipped.Add(m)
+	last.skips++
+	s.unpassed++
 }
 
 // noteWaiting tracks how long a message has waited for a holder that works in other shards.
@@ -285,25 +281,25 @@ func (s *shard) take() journal.Message {
 	m.Missed = own.Missed
 	m.Gap = own.Gap
 	m.Late = m.Late || s.mayRepeat(read)
-	s.pending = append(s.pending, pending{message: *read, taken: true, shown: s.untold.show(&m)})
+	s.pending = append(s.pending, pending{message: *read, shown: s.untold.show(&m)})
+	s.unpassed++
 	return m
 }
 
 // confirm advances the position past the oldest delivered message, and past the skipped messages that directly follow it.
 func (s *shard) confirm() {
-	first := &s.pending[0].message
-	s.saving.progressed = s.saving.progressed || !first.Transient
+	first := &s.pending[0]
+	s.saving.progressed = s.saving.progressed || !first.message.Transient
 	s.saving.confirmed++
 	if len(s.attempts) > 0 {
-		id := first.ID()
+		id := first.message.ID()
 		s.attempts = slices.DeleteFunc(s.attempts, func(a attempt) bool { return a.ID == id })
 	}
-	done := 0
-	for ; done == 0 || done < len(s.pending) && !s.pending[done].taken; done++ {
-		s.cursor.Confirm(&s.pending[done].message)
-	}
-	clear(s.pending[:done])
-	s.pending = s.pending[done:]
+	s.cursor.Confirm(&first.message)
+	s.cursor.ConfirmStride(&first.skipped)
+	s.unpassed -= 1 + first.skips
+	*first = pending{}
+	s.pending = s.pending[1:]
 }
 
 // attempt counts one attempt at the oldest delivered message. The count is saved immediately, because the message may crash

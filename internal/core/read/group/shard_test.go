@@ -251,3 +251,26 @@ func TestAStartThatCannotBeDatedIsChosenLateAndWithAGap(t *testing.T) {
 		t.Error("the member is not told of the gap with exactly its next job")
 	}
 }
+
+func TestAShardSkipsOnlySoFarBehindAnUnacknowledgedJob(t *testing.T) {
+	s, a, _ := newSite(t)
+	w := a.join(slowWorker)
+	a.send("slow")
+	held := w.group.shards[ShardOf(&w.Take(s.now, nil)[0], SharedShards)]
+	topic := "price"
+	for ShardOf(&journal.Message{Topic: topic, Kept: true}, SharedShards) == held.index {
+		topic += "s"
+	}
+	for version := range uint64(maxPending + 10) {
+		a.publish(wire.Head{Topic: topic, Version: version + 1}, "new")
+	}
+	s.wait(time.Second)
+	if len(held.pending) != 1 || held.unpassed != maxPending {
+		t.Errorf("the shard holds %d jobs, and is %d messages past its position", len(held.pending), held.unpassed)
+	}
+	w.confirm(1)
+	s.wait(time.Second)
+	if held.unpassed != 0 || held.cursor.Unread(a.log.Log) != 0 {
+		t.Errorf("after the job, it is %d messages past its position, and lacks %d", held.unpassed, held.cursor.Unread(a.log.Log))
+	}
+}
