@@ -167,7 +167,7 @@ func (c *client) publish(p *packet.Packet) (gate.Sent, *refusal.Error) {
 		return gate.Sent{}, r
 	}
 	c.shares.awaitJoined(p.Topic)
-	w := gate.Write{Post: c.postOf(p), Client: c.id, Alone: !c.input.reader.Buffered()}
+	w := gate.Write{Post: c.postOf(p), Client: c.id, Alone: !c.input.reader.Buffered(), ValueFollows: c.input.reader.RetainedIsNext()}
 	w.Parent = convert.ParentIn(w.Headers)
 	w.Async = true // Do not wait for the disk or for replication here. c.acks does that before it sends the acknowledgement.
 	verdict, err := c.foreignBridge.judge(p)

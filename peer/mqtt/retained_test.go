@@ -2,6 +2,7 @@ package mqtt
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -103,4 +104,51 @@ func TestCopiesOfListsAreBoundedAndGivenBack(t *testing.T) {
 			l.t.Errorf("there is room for %d copies, want %d", free, 2*count)
 		}
 	})
+}
+
+// Such messages share turns of the event loop. Whatever follows them, none may wait for a later turn.
+func TestABurstOfRetainedMessagesArrivesInOrderWithoutDelay(t *testing.T) {
+	retained := func(topic, text string) []byte {
+		return packet.Append(nil, &packet.Packet{Type: packet.Publish, Topic: topic, Payload: []byte(text), Retain: true}, packet.V5)
+	}
+	for name, c := range map[string]struct {
+		tail   []byte
+		within time.Duration
+	}{
+		"nothing":       {},
+		"a ping":        {tail: packet.Append(nil, &packet.Packet{Type: packet.Pingreq}, packet.V5)},
+		"half a packet": {tail: retained("v/late", "text")[:5], within: time.Millisecond},
+		"a refusal":     {tail: retained("$SYS/forbidden", "text"), within: time.Millisecond},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withLAN(t, 1, func(l *lan) {
+				p := l.peers[0]
+				sensor := p.connect("sensor")
+				sensor.retain("v/first", "text")
+				sub, err := p.Node.Listen(node.ListenOptions{Topics: []string{"v/#"}, Own: true})
+				if err != nil {
+					l.t.Fatal(err)
+				}
+				defer sub.Close()
+				var burst []byte
+				var got, want []string
+				for i := range 150 {
+					want = append(want, fmt.Sprint(i))
+					burst = append(burst, retained(fmt.Sprint("v/", i%7), want[i])...)
+				}
+				began := time.Now()
+				if _, err := sensor.conn.Write(append(burst, c.tail...)); err != nil {
+					l.t.Fatal(err)
+				}
+				for m := range sub.All(l.t.Context()) {
+					if got = append(got, string(m.Text)); string(m.Text) == "149" {
+						break
+					}
+				}
+				if took := time.Since(began); !slices.Equal(got, want) || took > c.within {
+					l.t.Errorf("after %v, the reader has %v", took, got)
+				}
+			})
+		})
+	}
 }

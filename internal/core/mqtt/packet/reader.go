@@ -137,6 +137,11 @@ func (r *Reader) fill(size int) error {
 // Buffered reports whether bytes of the next packet are already in the buffer.
 func (r *Reader) Buffered() bool { return r.start < len(r.buffer) }
 
+// RetainedIsNext reports whether the buffer has the start of a PUBLISH with the flag RETAIN.
+func (r *Reader) RetainedIsNext() bool {
+	return r.Buffered() && Type(r.buffer[r.start]>>4) == Publish && r.buffer[r.start]&1 != 0
+}
+
 // Unread returns the buffered bytes that follow the last packet. They are valid until the next Read.
 func (r *Reader) Unread() []byte { return r.buffer[r.start:] }
 

@@ -68,7 +68,14 @@ func Ask[T any](ctx context.Context, l *Loop, f func(now time.Time) T) (T, error
 
 // Try runs f as one iteration (turn) of the event loop, but on the caller's goroutine, which avoids
 // waking the loop's goroutine. It does so only if the loop is idle, and reports whether f ran.
-func (l *Loop) Try(f func(now time.Time)) bool {
+func (l *Loop) Try(f func(now time.Time)) bool { return l.try(f, 1) }
+
+// TryBatched is like Try, for a caller whose next call follows at once. Up to batchCalls such calls share the end of one turn,
+// which sends, saves and delivers. If no call follows, the loop ends the turn after batchWait.
+func (l *Loop) TryBatched(f func(now time.Time)) bool { return l.try(f, batchCalls) }
+
+// try ends the turn unless fewer than limit calls have run in it.
+func (l *Loop) try(f func(now time.Time), limit int) bool {
 	if !l.turn.TryLock() {
 		return false
 	}
@@ -79,7 +86,12 @@ func (l *Loop) Try(f func(now time.Time)) bool {
 	}
 	l.beginTurn()
 	f(l.Now())
-	l.endTurn()
+	l.batched++
+	if l.batched >= limit {
+		l.endTurn()
+	} else if l.batched == 1 {
+		l.alarm.set(batchWait)
+	}
 	return true
 }
 

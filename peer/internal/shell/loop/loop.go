@@ -13,6 +13,9 @@ const (
 	callsLen = 64
 	// turnCalls is the maximum number of queued calls that run in one iteration of the loop.
 	turnCalls = 16
+	// batchCalls and batchWait limit how long TryBatched postpones the end of a turn.
+	batchCalls = 64
+	batchWait  = time.Millisecond
 )
 
 // ErrClosed is returned for a call after the loop has ended.
@@ -46,6 +49,7 @@ type Loop struct {
 	turn    sync.Mutex // held during a turn, before the first turn, and permanently after the last
 	alarm   alarm      // rings when the wait that EndTurn returned is over
 	leaving bool       // BeginLeaving has run
+	batched int        // how many calls of Try and TryBatched have run since the last end of a turn
 
 	stopOnce sync.Once
 	stopping chan struct{} // closed by Stop
@@ -122,6 +126,7 @@ func (l *Loop) endTurn() {
 	case <-l.wake: // This turn does the work for which that one was requested.
 	default:
 	}
+	l.batched = 0
 	l.alarm.set(l.steps.EndTurn())
 }
 

@@ -3,6 +3,7 @@ package loop
 import (
 	"context"
 	"errors"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -73,4 +74,35 @@ func TestAPanicInATurnIsNotFollowedByALastTurn(t *testing.T) {
 		}
 	}()
 	Run[int](l, nil, nil)
+}
+
+func TestBatchedCallsShareTheEndOfATurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := idle()
+		var calls int
+		var batches []int // the number of calls before each end of a turn
+		l.steps.EndTurn = func() time.Duration {
+			batches = append(batches, calls)
+			calls = 0
+			return time.Hour
+		}
+		go Run[int](l, nil, nil)
+		defer l.Stop()
+		want := func(when string, count int, then func(), want ...int) {
+			t.Helper()
+			synctest.Wait()
+			batches = nil
+			for range count {
+				l.TryBatched(func(time.Time) { calls++ })
+			}
+			then()
+			synctest.Wait()
+			if !slices.Equal(batches, want) {
+				t.Errorf("%s, the turns have %v calls, want %v", when, batches, want)
+			}
+		}
+		want("before a last call", 3, func() { l.Try(func(time.Time) { calls++ }) }, 4)
+		want("without a last call", 2*batchCalls+3, func() { time.Sleep(batchWait) }, batchCalls, batchCalls, 3)
+		want("before other input", 3, l.Wake, 3)
+	})
 }

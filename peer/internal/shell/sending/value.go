@@ -38,7 +38,7 @@ func (s *Sender) postValue(ctx context.Context, p outbox.Post, o Options) (outbo
 		}
 	}
 	for {
-		if !o.TryTurn || !s.loop.Try(set) {
+		if !s.tryValue(set, &o) {
 			if err := s.loop.Call(ctx, set); err != nil {
 				return outbox.Receipt{}, err
 			}
@@ -50,6 +50,17 @@ func (s *Sender) postValue(ctx context.Context, p outbox.Post, o Options) (outbo
 			return outbox.Receipt{}, err
 		}
 	}
+}
+
+// tryValue runs set on the caller's goroutine, if the options ask for that and the event loop is idle.
+func (s *Sender) tryValue(set func(now time.Time), o *Options) (ran bool) {
+	if !o.ValueFollows {
+		return o.TryTurn && s.loop.Try(set)
+	}
+	return s.loop.TryBatched(func(now time.Time) {
+		set(now)
+		s.Publish() // Another caller's message wakes the loop only if it finds the queue empty.
+	})
 }
 
 func (s *Sender) admits(l *line, at *place) bool {

@@ -54,11 +54,13 @@ type Write struct {
 	Client string       // the publisher's client ID, for the span
 	Alone  bool         // No other message waits behind this one, so try to publish it without waking the node's loop.
 	Date   outbox.Dater // assigns the version of a retained message
+
+	ValueFollows bool // A retained message waits directly behind this one.
 }
 
 // Post publishes a message. It does not wait until the message is on disk or replicated.
 func (s *Gate) Post(ctx context.Context, w Write) (node.Receipt, error) {
-	options := sending.Options{Parent: w.Parent, TryTurn: w.Alone, Date: w.Date}
+	options := sending.Options{Parent: w.Parent, TryTurn: w.Alone, ValueFollows: w.ValueFollows, Date: w.Date}
 	if client := w.Client; client != "" && s.publishers != nil {
 		options.Accepted = func(r outbox.Receipt) {
 			s.publishers.Accepted(attempt.Publication{Origin: r.Origin, Seq: r.Seq, Transient: r.Lane == outbox.Transient, ClientID: client})
