@@ -12,14 +12,12 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"os"
 	"os/exec"
 	"slices"
 	"strings"
 
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/peer/api"
-	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/node"
 )
 
@@ -34,13 +32,14 @@ type client interface {
 type addresses struct {
 	node       *node.Node
 	http, mqtt string
+	program    string // the path of the built command
 }
 
 var interfaces = []struct {
 	name    string
 	connect func(addresses) client
 }{
-	{"command", func(at addresses) client { return command(at.http) }},
+	{"command", func(at addresses) client { return command{at.program, at.http} }},
 	{"http", func(at addresses) client { return plainHTTP("http://" + at.http) }},
 	{"mqtt", func(at addresses) client { return plainMQTT(at.mqtt) }},
 	{"api.Client", func(at addresses) client { return goClient{api.NewClient(at.http)} }},
@@ -237,13 +236,12 @@ func (c goClient) ask(ctx context.Context, texts [][]byte, got func([]byte)) err
 	})
 }
 
-// command runs the program, with --via at this address.
-type command string
+// command runs the program with --via. The test's own binary would take three times as long to start.
+type command struct{ program, via string }
 
 // run calls got, if that is not nil, for each line of the output.
 func (c command) run(ctx context.Context, input []byte, got func([]byte), args ...string) error {
-	cmd := exec.CommandContext(ctx, os.Args[0], append(args, "--via", string(c))...)
-	cmd.Env = append(os.Environ(), clitest.AsPeer+"=1")
+	cmd := exec.CommandContext(ctx, c.program, append(args, "--via", c.via)...)
 	cmd.Stdin = bytes.NewReader(input)
 	var complaint bytes.Buffer
 	cmd.Stderr = &complaint

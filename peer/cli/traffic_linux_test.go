@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os/exec"
+	"path/filepath"
 	"runtime"
 	"strconv"
 	"strings"
@@ -37,13 +39,17 @@ func BenchmarkTraffic(b *testing.B) {
 		{"requests", 30, (*round).ask},
 		{"jobs", 2000, func(r *round) { r.relay(jobs, batch{}) }},
 	}
+	program := filepath.Join(b.TempDir(), "peer")
+	if output, err := exec.CommandContext(b.Context(), "go", "build", "-o", program, "hearsay/peer").CombinedOutput(); err != nil {
+		b.Fatalf("%v: %s", err, output)
+	}
 	for _, kind := range kinds {
 		for _, through := range interfaces {
 			for _, size := range []int{kind.small, 10 * kind.small} {
 				b.Run(fmt.Sprint(kind.name, "/", through.name, "/", size), func(b *testing.B) {
 					var used time.Duration
 					for b.Loop() {
-						used += runRound(b, through.connect, size, kind.run)
+						used += runRound(b, program, through.connect, size, kind.run)
 					}
 					b.ReportMetric(0, "ns/op") // The wall time is mostly that of the peer's start.
 					b.ReportMetric(used.Seconds()*1e6/float64(b.N*size), "cpu-µs/item")
@@ -79,7 +85,7 @@ const (
 var errComplete = errors.New("all items have arrived")
 
 // runRound starts a lone peer with a data folder, and returns the processor time that run has measured.
-func runRound(b *testing.B, connect func(addresses) client, size int, run func(*round)) time.Duration {
+func runRound(b *testing.B, program string, connect func(addresses) client, size int, run func(*round)) time.Duration {
 	quiet := slog.New(slog.DiscardHandler)
 	n, err := node.Start(node.Config{
 		Listen: "127.0.0.1:0", NoMulticast: true, Data: b.TempDir(), RetainBytes: 256 << 20, TransientTopics: []string{transientTopic}, Log: quiet,
@@ -98,7 +104,7 @@ func runRound(b *testing.B, connect func(addresses) client, size int, run func(*
 	_, err = n.Values(ctx, everything) // This waits until the peer knows that it is alone.
 	clitest.Must(b, err)
 	r := &round{b: b, ctx: ctx, peer: embedded{n}, probed: make(chan struct{}, 1), arrived: make([]bool, size), missing: size}
-	r.client = connect(addresses{node: n, http: listener.Addr().String(), mqtt: broker.Addrs()[0]})
+	r.client = connect(addresses{node: n, http: listener.Addr().String(), mqtt: broker.Addrs()[0], program: program})
 	for i := range size {
 		r.texts = append(r.texts, fmt.Appendf(nil, "%0*d%s", indexDigits, i, strings.Repeat("x", itemBytes-indexDigits)))
 	}
