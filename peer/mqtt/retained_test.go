@@ -152,3 +152,23 @@ func TestABurstOfRetainedMessagesArrivesInOrderWithoutDelay(t *testing.T) {
 		})
 	}
 }
+
+func TestABurstOfLargeRetainedMessagesPassesThroughTheSmallestLog(t *testing.T) {
+	withLAN(t, 0, func(l *lan) {
+		p := l.add(node.Config{RetainBytes: node.MinRetainBytes}, Config{})
+		time.Sleep(10 * time.Second)
+		panel, camera := p.connect("panel"), p.connect("camera")
+		panel.subscribe(0, "picture")
+		const count = 100
+		var burst []byte
+		for range count {
+			burst = packet.Append(burst, &packet.Packet{Type: packet.Publish, Topic: "picture", Payload: make([]byte, 12_000), Retain: true}, packet.V5)
+		}
+		if _, err := camera.conn.Write(burst); err != nil {
+			l.t.Fatal(err)
+		}
+		if got := len(panel.take()); got != count {
+			l.t.Errorf("the subscriber gets %d of %d updates", got, count)
+		}
+	})
+}

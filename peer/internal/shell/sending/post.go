@@ -18,7 +18,7 @@ type Options struct {
 	// TryTurn publishes the post on the caller's goroutine if the event loop is idle, which saves
 	// waking the loop. It prevents batching, so use it only if no further post follows immediately.
 	TryTurn bool
-	// ValueFollows says that the caller is about to post another kept value. Such values share turns of the event loop.
+	// ValueFollows says that the caller is about to post another kept value. Small ones then share turns of the event loop.
 	ValueFollows bool
 	// Date chooses the version of a kept value that has no idempotency key. If it is nil, the value
 	// gets a version that replaces the node's current value.

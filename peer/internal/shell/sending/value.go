@@ -14,6 +14,10 @@ import (
 // ErrNoValues is returned when a send-only node is asked to read or set kept values.
 var ErrNoValues = errors.New("a node with SendOnly receives nothing, so it does not know the kept values: leave SendOnly out")
 
+// maxBatchedValue is the size of the largest value that shares a turn with the next. A batch must be a small part of the smallest
+// log, or it would evict messages that no link and no reader has been offered yet.
+const maxBatchedValue = 512
+
 // postValue implements Post for a prepared post that sets a value.
 func (s *Sender) postValue(ctx context.Context, p outbox.Post, o Options) (outbox.Receipt, error) {
 	if err := s.awaitValues(ctx); err != nil {
@@ -38,7 +42,7 @@ func (s *Sender) postValue(ctx context.Context, p outbox.Post, o Options) (outbo
 		}
 	}
 	for {
-		if !s.tryValue(set, &o) {
+		if !s.tryValue(set, &p, &o) {
 			if err := s.loop.Call(ctx, set); err != nil {
 				return outbox.Receipt{}, err
 			}
@@ -53,8 +57,12 @@ func (s *Sender) postValue(ctx context.Context, p outbox.Post, o Options) (outbo
 }
 
 // tryValue runs set on the caller's goroutine, if the options ask for that and the event loop is idle.
-func (s *Sender) tryValue(set func(now time.Time), o *Options) (ran bool) {
-	if !o.ValueFollows {
+func (s *Sender) tryValue(set func(now time.Time), p *outbox.Post, o *Options) (ran bool) {
+	size := len(p.Topic) + len(p.Text)
+	for _, h := range p.Headers {
+		size += len(h.Key) + len(h.Value)
+	}
+	if !o.ValueFollows || size > maxBatchedValue {
 		return o.TryTurn && s.loop.Try(set)
 	}
 	return s.loop.TryBatched(func(now time.Time) {
