@@ -38,3 +38,18 @@ func TestTheGapOfADamagedRecordComesBeforeTheNextMessage(t *testing.T) {
 		}
 	})
 }
+
+func TestAReadJustAfterTheStartWaitsForTheGapOfALostSegment(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := newMachine(t)
+		l := newLAN(t, 1, 1, m.configure)
+		began := time.Now()
+		time.Sleep(time.Second)
+		publishSynced(t, l.nodes[0], 1, 10)
+		l.close()
+		must(t, os.Remove(m.segments()[0]))
+
+		n := l.start(1, 2, m.configure)
+		n.wantRead(t, ListenOptions{Since: began}, "lost")
+	})
+}

@@ -82,7 +82,7 @@ func (e *Evidence) learnNonce(nonce uint64) {
 // A peer creates none while it is undecided whether its own last stop lost messages. NextOutage
 // relies on that: a nonce shows that no outage from before its creation is still to be declared.
 func (e *Evidence) reviewNonces() {
-	needed := e.disks.saves && e.amongDiskless() && !e.mayDeclareOutage()
+	needed := e.disks.saves && e.amongDiskless() && !e.MayDeclareOutage()
 	if needed && e.informedAt != timing.Never && len(e.continuity.live) == 0 {
 		e.learnNonce(e.continuity.own)
 	}

@@ -145,7 +145,7 @@ func (e *Evidence) outages() uint64 {
 // nonce (continuity.go) rules that out, because a peer creates one only after it has decided
 // whether its own last stop was an outage.
 func (e *Evidence) NextOutage() uint64 {
-	if len(e.continuity.live) == 0 || e.mayDeclareOutage() {
+	if len(e.continuity.live) == 0 || e.MayDeclareOutage() {
 		return 0
 	}
 	return e.outages() + 1
@@ -184,9 +184,9 @@ func (e *Evidence) unclearedStop() suspectStop {
 	return s
 }
 
-// mayDeclareOutage reports whether it is still undecided if this peer's last stop lost messages.
+// MayDeclareOutage reports whether it is still undecided if this peer's last stop lost messages.
 // The peer decides that at the latest five seconds after its start (reviewStop).
-func (e *Evidence) mayDeclareOutage() bool {
+func (e *Evidence) MayDeclareOutage() bool {
 	return e.disks.stop.isSuspect() && e.unclearedStop().isSuspect()
 }
 

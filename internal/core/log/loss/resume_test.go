@@ -303,7 +303,7 @@ func TestAStopIsAnOutageUnlessANeighborClearsIt(t *testing.T) {
 			}
 			p.idle(time.Minute)
 			newcomer := p.resume(positionAt(0, 0))
-			if p.outages() != c.gaps || newcomer.Gaps > 0 || p.restart(false).mayDeclareOutage() {
+			if p.outages() != c.gaps || newcomer.Gaps > 0 || p.restart(false).MayDeclareOutage() {
 				t.Errorf("%s, again %t: %d outages, and %d gaps for a new reader", name, again, p.outages(), newcomer.Gaps)
 			}
 		}
