@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"reflect"
 	"slices"
 	"time"
@@ -12,15 +13,26 @@ import (
 	"hearsay/peer/cli/internal/cmdflag"
 )
 
-// Units returns a Kong option that parses durations and booleans with package units. The peer and the lab both use it.
+// Units returns a Kong option that parses durations and booleans with package units, and leaves the bytes of a string as they
+// are. The peer and the lab both use it.
 func Units() kong.Option {
 	return kong.OptionFunc(func(k *kong.Kong) error {
-		err := kong.TypeMapper(reflect.TypeFor[time.Duration](), kong.MapperFunc(decodeDuration)).Apply(k)
-		if err != nil {
-			return err
-		}
-		return kong.TypeMapper(reflect.TypeFor[bool](), switchMapper{}).Apply(k)
+		return errors.Join(
+			kong.TypeMapper(reflect.TypeFor[time.Duration](), kong.MapperFunc(decodeDuration)).Apply(k),
+			kong.TypeMapper(reflect.TypeFor[bool](), switchMapper{}).Apply(k),
+			kong.KindMapper(reflect.String, kong.MapperFunc(decodeString)).Apply(k),
+		)
 	})
+}
+
+// decodeString replaces Kong's own mapper, which passes the text through JSON, and so changes bytes that are not UTF-8.
+func decodeString(ctx *kong.DecodeContext, target reflect.Value) error {
+	token, err := ctx.Scan.PopValue("string")
+	if err != nil {
+		return err
+	}
+	target.SetString(token.String())
+	return nil
 }
 
 func decodeDuration(ctx *kong.DecodeContext, target reflect.Value) error {
