@@ -30,6 +30,8 @@ func upgradeThroughTheStone(t *testing.T, b builds) {
 		m.bringBack(t, awake, b.current.peer)
 	}
 	sleeper.flags = append(sleeper.flags, "--data", sleeper.dataFolder())
+	sleeper.readOutput(t)
+	sleeper.runs = newRunOrder()
 	sleeper.bringBack(t, mesh, b.current.peer)
 	endTraffic(t, mesh)
 }

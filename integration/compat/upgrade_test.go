@@ -49,6 +49,7 @@ type machine struct {
 
 	readUpTo int64            // in the output file
 	printed  map[string]int64 // by sender: its messages 1 to this one were printed
+	runs     *runOrder        // nil unless the machine was off while senders restarted
 }
 
 // rollingUpgrade starts a mesh of old peers that find each other by multicast and send all the time, and replaces them one by
@@ -258,7 +259,7 @@ func (m *machine) readOutput(t *testing.T) {
 			break // it is being written
 		}
 		m.readUpTo += int64(len(line))
-		var message struct{ Topic, Text string }
+		var message struct{ Origin, Topic, Text string }
 		var sender string
 		var number int64
 		must(t, json.Unmarshal([]byte(line), &message))
@@ -267,6 +268,10 @@ func (m *machine) readOutput(t *testing.T) {
 		}
 		if _, err := fmt.Sscan(message.Text, &sender, &number); err != nil {
 			t.Fatalf("%s printed %s, which nobody sent", m.name, line)
+		}
+		if m.runs != nil && sender != m.name {
+			m.printed[sender] = m.runs.note(t, message.Origin, sender, number, m.printed[sender])
+			continue
 		}
 		if due := m.printed[sender] + 1; sender != m.name && number != due {
 			t.Fatalf("%s printed message %d of %s where %d was due", m.name, number, sender, due)
