@@ -1,6 +1,7 @@
 package loss
 
 import (
+	"cmp"
 	"slices"
 	"testing"
 	"time"
@@ -148,6 +149,40 @@ func TestAReportDoesNotCoverTheMessagesBeforeIt(t *testing.T) {
 	r = p.resume(from)
 	r.Miss(7, 4, 11)
 	r.want(t, 5, 0)
+}
+
+// The reader has read 4 and was told of 10 and 11, at a peer that had 5 to 9.
+func TestTheMessagesBeforeAReportAreReportedOnceWhereTheyAreGoneToo(t *testing.T) {
+	for name, c := range map[string]struct{ has, gone, missed, gaps uint64 }{
+		"the peer has them":           {has: 9, gone: 11},
+		"they are the last it knows":  {gone: 9, missed: 5},
+		"it knows the reported ones":  {gone: 11, missed: 5},
+		"it knows later ones":         {has: 4, gone: 13, missed: 7},
+		"it knows only some":          {gone: 7, gaps: 1},
+		"it can still deliver a part": {has: 6, gone: 11, gaps: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := newPeer(1)
+			from := p.position()
+			from.Marks = []position.Mark{{Publisher: 7, Seq: 4}, {Publisher: reportStartKey(7), Seq: 9}, {Publisher: reportKey(7), Seq: 11}}
+			resumeAgain := func(r *reader) *reader {
+				from.Marks = append(from.Marks, r.marks...)
+				slices.SortStableFunc(from.Marks, func(a, b position.Mark) int { return cmp.Compare(a.Seq, b.Seq) })
+				return p.resume(from)
+			}
+			p.wait(time.Minute)
+			p.receive(7, c.has)
+			p.hear(gone(7, c.gone, 0))
+			r := p.resume(from)
+			r.want(t, c.missed, c.gaps)
+
+			r = resumeAgain(r)
+			r.want(t, 0, 0)
+			p.hear(gone(7, max(c.gone, 11)+3, 0))
+			r.want(t, 3, 0)
+			resumeAgain(r).want(t, 0, 0)
+		})
+	}
 }
 
 func TestTwoReportsAheadOfAReaderEndItsExactCount(t *testing.T) {

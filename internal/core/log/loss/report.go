@@ -21,6 +21,10 @@ type reported struct {
 	// messages 6 to 9 are lost, its position must store 5 as well as 9. Otherwise 3 to 5 would seem
 	// reported too.
 	ahead bool
+	// extended means that the position has the start of an earlier report, and that the messages
+	// before that start were reported later. A position's entries can only grow, so it withdraws the
+	// start by raising it to high.
+	extended bool
 }
 
 // unknownDate is the argument of ReportUnnamed for messages that may have any date.
@@ -106,8 +110,12 @@ func (c *Cursor) report(e *Evidence, r Reader, a lossEvent, low uint64) {
 	if c.skipOutage(e, a.absence) {
 		r.Mark(reportKey(outagePublisher), a.seq, e.Now())
 	}
+	if a.seq <= low || !c.expects(a) || planted.On(planted.IgnoreGone) {
+		return
+	}
+	c.extendReport(e, r, a.absence, low)
 	before := c.reportedOf(a.publisher)
-	if !c.expects(a) || a.seq <= max(low, before.high) || planted.On(planted.IgnoreGone) {
+	if a.seq <= before.high {
 		return
 	}
 	facts := c.LossFacts(a.kind(), a.publisher, a.published)
@@ -122,6 +130,26 @@ func (c *Cursor) report(e *Evidence, r Reader, a lossEvent, low uint64) {
 		c.mergeLoss(e, report)
 	}
 	c.record(e, r, a.publisher, reported{low: low, high: a.seq, at: e.Now(), counted: report == Count})
+}
+
+// extendReport reports the messages from low+1 on that precede the report in a resumed reader's
+// position. For example, the reader was at 2 and was told of 6 to 9, because its peer still had 3
+// to 5. It resumes where those are gone too.
+func (c *Cursor) extendReport(e *Evidence, r Reader, a absence, low uint64) {
+	told := c.reportedOf(a.publisher)
+	if _, reportedHere := c.reported[a.publisher]; reportedHere || low >= told.low {
+		return
+	}
+	// The position keeps one range, which will cover all from the reader's mark on. If a message in
+	// it may still be delivered, its loss would go uncounted.
+	if low > 0 && a.seq >= told.low && !c.isBefore(r, a.publisher, low) && !c.forgotReports {
+		c.Missed += told.low - low
+	} else {
+		c.ReportUnnamed(e, unknownDate)
+	}
+	told = reported{high: told.high, at: e.Now(), counted: true, extended: true}
+	c.remember(e, a.publisher, told)
+	told.mark(a.publisher, r.Mark)
 }
 
 // record stores a new report in the cursor and in the reader's position, so that it is not
@@ -139,6 +167,7 @@ func (c *Cursor) record(e *Evidence, r Reader, publisher uint64, now reported) {
 		c.ReportUnnamed(e, unknownDate)
 	}
 	now.ahead = now.counted && c.isBefore(r, publisher, now.low)
+	now.extended = before.extended && !now.ahead
 	c.remember(e, publisher, now)
 	now.mark(publisher, r.Mark)
 }
@@ -150,8 +179,11 @@ func (c *Cursor) isBefore(r Reader, publisher, seq uint64) bool {
 
 // mark stores the report in the reader's position, by calling store for its one or two entries.
 func (told reported) mark(publisher uint64, store func(key, seq uint64, published time.Duration)) {
-	if told.ahead {
+	switch {
+	case told.ahead:
 		store(reportStartKey(publisher), told.low, told.at)
+	case told.extended:
+		store(reportStartKey(publisher), told.high, told.at)
 	}
 	store(reportKey(publisher), told.high, told.at)
 }
@@ -202,16 +234,20 @@ func (c *Cursor) expects(a lossEvent) bool {
 func reportKey(publisher uint64) uint64 { return ^publisher }
 
 // reportStartKey returns the key under which a position records the sequence number after which a
-// reported loss begins. If the position has no such entry, the loss begins right after the last
-// message that the reader has read.
+// reported loss begins. If the position has no such entry, or it equals the end of the loss, the
+// loss begins right after the last message that the reader has read.
 func reportStartKey(publisher uint64) uint64 { return reportKey(publisher) ^ 1 }
 
 func (c *Cursor) reportedOf(publisher uint64) reported {
 	if before, ok := c.reported[publisher]; ok {
 		return before
 	}
-	high := c.marks[reportKey(publisher)]
-	return reported{low: c.marks[reportStartKey(publisher)], high: high, counted: high > 0 && publisher != outagePublisher}
+	told := reported{low: c.marks[reportStartKey(publisher)], high: c.marks[reportKey(publisher)]}
+	told.counted = told.high > 0 && publisher != outagePublisher
+	if told.low > 0 && told.low >= told.high {
+		told.low, told.extended = 0, true
+	}
+	return told
 }
 
 // EachReport calls mark for each report that the cursor has passed to Reader.Mark and still
