@@ -146,11 +146,12 @@ func (p *play) loaded() bool {
 	return p.w.Failed() == nil && p.whole()
 }
 
-// still checks that values cause no anti-entropy round once all peers have them.
+// still checks that values cause no anti-entropy round once all peers have them. Packet loss still breaks links, and the
+// peers then change the records of machines that seem missing, which are values too.
 func (p *play) still() bool {
 	p.w.Armed.Note("restless", true)
 	work := uint64(math.MaxUint64)
-	return p.w.Demand(3*stillEvery, stillEvery, p.o.Stop, func() *sim.Violation {
+	return p.w.Demand(3*stillEvery+p.lossy(), stillEvery, p.o.Stop, func() *sim.Violation {
 		before := work
 		if work = p.w.ValueWork(); work == before {
 			return nil
