@@ -185,6 +185,22 @@ func TestTheMessagesBeforeAReportAreReportedOnceWhereTheyAreGoneToo(t *testing.T
 	}
 }
 
+func TestACountThatContinuesAGapLeavesNothingToReport(t *testing.T) {
+	first := newPeer(1)
+	from := first.position()
+	first.wait(time.Minute)
+	first.Forget(first, final{ID: 7, Last: 3, Published: first.Now(), Claim: &Claim{}})
+	first.hear(gone(7, 9, 0))
+	r := first.resume(from)
+	r.want(t, 6, 1)
+	from.Marks = r.marks
+
+	second := newPeer(1)
+	second.wait(time.Minute)
+	second.hear(gone(7, 9, 0))
+	second.resume(from).want(t, 0, 0)
+}
+
 func TestTwoReportsAheadOfAReaderEndItsExactCount(t *testing.T) {
 	for read, gaps := range map[uint64]uint64{2: 1, 6: 0} {
 		p := newPeer(1)

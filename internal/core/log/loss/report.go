@@ -137,7 +137,7 @@ func (c *Cursor) report(e *Evidence, r Reader, a lossEvent, low uint64) {
 // to 5. It resumes where those are gone too.
 func (c *Cursor) extendReport(e *Evidence, r Reader, a absence, low uint64) {
 	told := c.reportedOf(a.publisher)
-	if _, reportedHere := c.reported[a.publisher]; reportedHere || low >= told.low {
+	if _, reportedHere := c.reported[a.publisher]; reportedHere || max(low, c.Floor(a.publisher)) >= told.low {
 		return
 	}
 	// The position keeps one range, which will cover all from the reader's mark on. If a message in
@@ -157,9 +157,9 @@ func (c *Cursor) extendReport(e *Evidence, r Reader, a absence, low uint64) {
 func (c *Cursor) record(e *Evidence, r Reader, publisher uint64, now reported) {
 	before := c.reportedOf(publisher)
 	switch {
-	case !before.counted:
 	case now.low <= before.high:
 		now.low = before.low
+	case !before.counted:
 	case c.isBefore(r, publisher, before.high):
 		// The cursor keeps one range for each publisher. If 3 to 5 and then 9 to 12 were counted,
 		// it keeps 3 to 12. A later loss of 7 would go uncounted, so the reader is warned now.
