@@ -90,7 +90,7 @@ func (s *shop) closeForTheNight() {
 }
 
 // openInTheMorning starts the office first, which has not seen the others stop. A new reader there
-// gets a gap, because its peer restarts before their last messages arrive.
+// gets a gap, because its machine restarts before their last messages arrive.
 func (s *shop) openInTheMorning() {
 	s.office.boot()
 	s.office.install("peer listen 'sales/#' --name audit --wait --resume position")
@@ -98,6 +98,8 @@ func (s *shop) openInTheMorning() {
 	s.office.sh("peer send --topic sales/office first")
 	s.office.readers[2].waitOutput("first")
 	s.office.shutDown()
+	// Within one boot of the kernel, the peer would know its downtime exactly, and have no doubt.
+	s.office.sh("cat /proc/sys/kernel/random/uuid >/run/boot_id; mount -n --bind /run/boot_id /proc/sys/kernel/random/boot_id")
 	s.office.boot()
 	s.office.prints("peer readers", "audit .* connected")
 	s.till.boot()
