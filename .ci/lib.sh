@@ -118,6 +118,17 @@ as_images_are_built() {
 	export CGO_ENABLED=0 GOFLAGS
 }
 
+# for_system GOOS COMMAND... runs a command that only checks the code for that system. Unoptimized code compiles sooner, but
+# for Linux the other checks have compiled it already.
+for_system() {
+	local unoptimized=" '-gcflags=all=-N -l -dwarf=false'"
+	case $1 in
+	linux) GOOS=linux "${@:2}" ;;
+	darwin) GOOS=darwin GOARCH=arm64 GOFLAGS=$GOFLAGS$unoptimized "${@:2}" ;;
+	*) GOOS=$1 GOARCH=amd64 GOFLAGS=$GOFLAGS$unoptimized "${@:2}" ;;
+	esac
+}
+
 # These packages start many containers, and need the machine to themselves.
 containers='/(integration|lab/internal/fleet/docker|lab/scenarios)$'
 
