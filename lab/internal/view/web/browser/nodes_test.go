@@ -84,6 +84,9 @@ func (p *page) stepThrough() {
 	p.showsText("nodes-held", "own timers keep running")
 	p.click("#tab-frames")
 	p.click("#say button")
+	// Two steps leave equally many dots in flight, so only their numbers show that the picture is new.
+	const flying = `[...document.querySelectorAll("#flights .flying")].map((dot) => dot.dataset.n)`
+	drawnBefore := ""
 	for step, want := range []struct {
 		held   string
 		flying int
@@ -92,7 +95,8 @@ func (p *page) stepThrough() {
 			p.click("#step-on")
 		}
 		p.until(want.held, fmt.Sprintf(`hearsay.store.grid?.rows[0]?.held === %q`, want.held))
-		p.until("drawn under way", fmt.Sprintf(`document.querySelectorAll("#flights .flying").length === %d`, want.flying))
+		p.until("drawn under way", fmt.Sprintf(`%[1]s.length === %[2]d && %[1]s.join() !== %[3]q`, flying, want.flying, drawnBefore))
+		drawnBefore = eval[string](p, flying+".join()")
 		p.until("one row for each step", fmt.Sprintf(`document.querySelectorAll(".packet.arrived").length === %d`, step))
 	}
 	// Dots are drawn anew while the picture settles, so one script finds a dot and clicks on it.
