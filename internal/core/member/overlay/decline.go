@@ -18,7 +18,7 @@ func (o *Overlay) DeclineSenders(now time.Time, declines bool) {
 	o.declinesSenders = declines
 	for _, c := range o.conns {
 		if declines && c.state == serving {
-			o.refer(c, wire.ReasonFull, o.referral(c.peer, nil))
+			o.refer(c, wire.ReasonFull, o.referral(c, nil))
 		}
 	}
 }
@@ -47,11 +47,14 @@ func (o *Overlay) seekAcceptingPeer() {
 	if slices.ContainsFunc(o.conns, swapping) {
 		return
 	}
-	// Take the candidates in turn. Otherwise those that decline and have free slots would starve a full one.
-	candidates := slices.DeleteFunc(slices.Clone(o.peers), func(p *peer) bool { return !o.mayDial(p) })
-	if p := longestAgo(candidates); p != nil && o.dialing.take(o.now) {
+	if p := o.nextInTurn(); p != nil && o.dialing.take(o.now) {
 		c := o.dialPeer(p, wire.PurposeLink)
 		c.swap = true
 		c.asSender = true
 	}
+}
+
+// nextInTurn is the candidate that a sender dials next, or nil. If it chose by free slots, those that decline would starve a full one.
+func (o *Overlay) nextInTurn() *peer {
+	return longestAgo(slices.DeleteFunc(slices.Clone(o.peers), func(p *peer) bool { return !o.mayDial(p) }))
 }

@@ -159,7 +159,11 @@ func (o *Overlay) Relink(now time.Time, id wire.Conn) {
 // as we open links counts as empty. Otherwise newcomers would only dial each other, and the mesh would become a long
 // chain. Candidates that are known to be full come after those that are not, and those that did not answer come last.
 // A guest that is shut out dials these two kinds in turn. Otherwise the full ones could keep it busy for ever.
+// A sender that was refused dials all candidates in turn.
 func (o *Overlay) choose() *peer {
+	if o.cfg.SendOnly && o.refusals > 0 {
+		return o.nextInTurn()
+	}
 	var class [3][]*peer
 	for _, p := range o.peers {
 		if !o.mayDial(p) {

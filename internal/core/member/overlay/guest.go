@@ -71,7 +71,7 @@ func (o *Overlay) roomForGuest(c, old *conn) bool {
 		return false
 	}
 	c.priority = true
-	o.refer(victim, wire.ReasonSiphoner, o.referral(victim.peer, nil))
+	o.refer(victim, wire.ReasonSiphoner, o.referral(victim, nil))
 	return true
 }
 

@@ -181,7 +181,7 @@ func (o *Overlay) judge(c *conn) {
 	}
 	if !o.takesLinks() {
 		o.sayHello(c)
-		o.refer(c, wire.ReasonFull, o.referral(c.peer, nil))
+		o.refer(c, wire.ReasonFull, o.referral(c, nil))
 		return
 	}
 	if onlySends(c.hello.Slots) {
@@ -204,11 +204,11 @@ func (o *Overlay) judge(c *conn) {
 	case beyondShare && !o.roomForGuest(c, old):
 		o.counts.limit("guests")
 		o.sayHello(c)
-		o.refer(c, wire.ReasonSiphoner, o.referral(c.peer, nil))
+		o.refer(c, wire.ReasonSiphoner, o.referral(c, nil))
 	case !o.roomFor(c, old):
 		o.counts.limit("serve")
 		o.sayHello(c)
-		o.refer(c, wire.ReasonFull, o.referral(c.peer, nil))
+		o.refer(c, wire.ReasonFull, o.referral(c, nil))
 	default:
 		o.yieldTo(c, old)
 		if beyondShare {

@@ -49,7 +49,7 @@ func (o *Overlay) giveUp(victim, c *conn) bool {
 	if c.out && c.purpose != wire.PurposeBridge {
 		reason = wire.ReasonRotate
 	}
-	o.refer(victim, reason, o.referral(victim.peer, c))
+	o.refer(victim, reason, o.referral(victim, c))
 	return true
 }
 
@@ -116,9 +116,12 @@ func (o *Overlay) isSparer(l, other *conn) bool {
 func (c *conn) isNewBridge(now time.Time) bool { return c.bridge && now.Sub(c.since) < bridgeFor }
 
 // referral names peers to one that we do not serve: first the peer that takes its place, if there is one, then the
-// least loaded that we know.
-func (o *Overlay) referral(to wire.ID, first *conn) []wire.Candidate {
-	list := o.list(make([]wire.Candidate, 0, usualCandidates), true, to)
+// least loaded that we know. A sender needs no slot, and the only peer that serves it may be full, so it gets a random sample.
+func (o *Overlay) referral(to, first *conn) []wire.Candidate {
+	if onlySends(to.hello.Slots) {
+		return o.sample(to)
+	}
+	list := o.list(make([]wire.Candidate, 0, usualCandidates), true, to.peer)
 	// Shuffled first, so that we do not name the same ones of equal load to everybody.
 	o.rng.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })
 	slices.SortStableFunc(list, func(a, b wire.Candidate) int { return b.Free - a.Free })

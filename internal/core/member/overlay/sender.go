@@ -37,7 +37,7 @@ func (o *Overlay) takesLinks() bool { return !o.cfg.SendOnly && !o.cfg.ShortLive
 func (o *Overlay) judgeSender(c *conn) {
 	o.sayHello(c)
 	if o.stopping || o.declinesSenders || !o.roomForSender(c) {
-		o.refer(c, wire.ReasonFull, o.referral(c.peer, nil))
+		o.refer(c, wire.ReasonFull, o.referral(c, nil))
 		return
 	}
 	o.send(c, wire.AppendWelcome(nil))
@@ -73,7 +73,7 @@ func (o *Overlay) roomForSender(c *conn) bool {
 	if o.now.Sub(oldest.since) < senderTurn {
 		return false
 	}
-	o.refer(oldest, wire.ReasonFull, o.referral(oldest.peer, nil))
+	o.refer(oldest, wire.ReasonFull, o.referral(oldest, nil))
 	return true
 }
 
