@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -12,9 +13,22 @@ import (
 	"hearsay/internal/lazy"
 )
 
-// replicaTimeout is how long reverse DNS may keep a peer from starting. Docker's own answers within a
-// millisecond; one that must first ask others may as well be silent.
-const replicaTimeout = 500 * time.Millisecond
+const (
+	// replicaTimeout is how long reverse DNS may keep a peer from starting. A name server that must first ask others may as
+	// well be silent.
+	replicaTimeout = 500 * time.Millisecond
+	// engineTimeout applies instead to the name server that Docker runs for a compose network. It always knows the name, but
+	// it is part of the engine, which answers late while it starts many containers.
+	engineTimeout = 10 * time.Second
+)
+
+// patienceFor returns how long to wait for the name server of the given /etc/resolv.conf.
+func patienceFor(resolvConf string) time.Duration {
+	if slices.Contains(strings.Split(resolvConf, "\n"), "nameserver 127.0.0.11") {
+		return engineTimeout
+	}
+	return replicaTimeout
+}
 
 // Find returns the name by which people know this machine: peer-3 in a replica that compose or
 // Swarm started, otherwise the host name without its domain.
@@ -23,14 +37,15 @@ const replicaTimeout = 500 * time.Millisecond
 // to the name server of its network, by the container's address. /etc/hosts gives that address the id
 // as well, so it must not be asked first: an image needs /etc/nsswitch.conf with "hosts: dns files".
 // Only a host name that looks like such an id is asked about, so other machines wait for nothing, and
-// a host name that somebody chose stands. Silent DNS takes half a second at most.
+// a host name that somebody chose stands.
 func Find(ctx context.Context) string {
 	host, err := os.Hostname()
 	if err != nil {
 		return ""
 	}
 	if ContainerID().MatchString(host) {
-		if name := reverseName(ctx, localAddrs(), net.DefaultResolver.LookupAddr); name != "" {
+		resolvConf, _ := os.ReadFile("/etc/resolv.conf") // Without the file, the name server is not the engine's.
+		if name := reverseName(ctx, patienceFor(string(resolvConf)), localAddrs(), net.DefaultResolver.LookupAddr); name != "" {
 			return name
 		}
 	}
@@ -58,16 +73,18 @@ func localAddrs() []netip.Addr {
 }
 
 // reverseName asks for all addresses at the same time and returns the first replica's name, in their
-// order, or nothing.
-func reverseName(ctx context.Context, addrs []netip.Addr, lookup func(context.Context, string) ([]string, error)) string {
-	ctx, cancel := context.WithTimeout(ctx, replicaTimeout)
+// order, or nothing. Once it has a name, it waits only replicaTimeout for the other addresses.
+func reverseName(ctx context.Context, patience time.Duration, addrs []netip.Addr, lookup func(context.Context, string) ([]string, error)) string {
+	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	found := make([]string, len(addrs))
 	var lookups sync.WaitGroup
 	for i, addr := range addrs {
 		lookups.Go(func() {
 			names, _ := lookup(ctx, addr.String()) // no name is as good as an error
-			found[i] = replicaName(names)
+			if found[i] = replicaName(names); found[i] != "" {
+				time.AfterFunc(replicaTimeout, cancel)
+			}
 		})
 	}
 	lookups.Wait()
