@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -39,10 +40,10 @@ type Router struct {
 }
 
 const (
-	// maxBatch is the maximum number of messages that one call of Route or Extend adds to a batch.
-	// A reader takes a batch in one Read. If more messages have arrived, the readers scan the log
-	// instead.
-	maxBatch = 8192
+	// maxMatches is the maximum number of a batch's messages that the Router notes for one reader,
+	// which takes them in one Read. A reader with more scans the log instead. The batch itself may be
+	// longer, so that a burst costs nothing for the readers that it does not match.
+	maxMatches = 8192
 	// A batch may grow to an eighth (1/batchShare) of the in-memory log. Readers without a match do
 	// not advance until the batch ends, and this limit keeps them from falling so far behind that
 	// their next message is evicted.
@@ -62,7 +63,7 @@ type routing struct {
 	router     *Router // the router that serves the reader; nil if there is none
 	routed     []Place // the messages of the router's batch that match the reader's filters
 	limit      int     // the most matches that the reader takes in one Read, or 0; see Economize
-	truncated  bool    // routed lacks matches because of limit, so the reader must scan the log
+	truncated  bool    // routed lacks matches because of limit or maxMatches, so the reader must scan the log
 	routedFrom Place   // the place from which the router has been matching messages for the reader
 	lastValue  uint64  // the revision of the last change of a value that matches its filters
 	woken      bool    // Wake was called since the last Read
@@ -128,9 +129,11 @@ func (t *Router) Remove(r *Reader) {
 // when it checks its own filters.
 func (t *Router) addMatch(r *Reader, p Place) {
 	s := &r.routing
-	if s.limit > 0 && len(s.routed) >= s.limit {
+	switch count := len(s.routed); {
+	case count > 0 && s.routed[count-1] == p:
+	case count >= cmp.Or(s.limit, maxMatches):
 		s.truncated = true
-	} else if len(s.routed) == 0 || s.routed[len(s.routed)-1] != p {
+	default:
 		s.routed = append(s.routed, p)
 	}
 	t.wake(r)
@@ -226,13 +229,13 @@ func (t *Router) route(d *reading) {
 	t.to = d.store.memory.end()
 	t.done = false
 	t.usable = t.usable && t.isWhole(d.store)
-	for i := 0; t.usable; i++ {
+	for t.usable {
 		c, e := d.store.memory.next(&at)
 		if e == nil {
 			t.examined = t.to
 			return
 		}
-		t.usable = i < maxBatch && t.extend(d.store.origins.of(e), e)
+		t.usable = t.extend(d.store.origins.of(e), e)
 		if !t.usable {
 			return
 		}

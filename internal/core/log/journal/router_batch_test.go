@@ -3,6 +3,8 @@ package journal
 import (
 	"math"
 	"slices"
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -58,6 +60,28 @@ func TestAReaderTakesAWholeBatchInOneReadUntilTheRouterIsDone(t *testing.T) {
 				t.Errorf("done %t: without room the reader gets %q, and with room for one %q, want %q", done, none, got, want)
 			}
 		}
+	}
+}
+
+func TestOnlyTheReadersThatABurstMatchesHaveToScanIt(t *testing.T) {
+	for count, firstRead := range map[int]int{maxMatches: maxMatches, maxMatches + 1: 1, 2 * maxMatches: 1} {
+		p := newRoutedPeer(t)
+		other := p.add(p.Tail(false), "one/match")
+		var texts []string
+		for i := range count {
+			texts = append(texts, strconv.Itoa(i))
+		}
+		p.sendMine(anna, texts...)
+		p.send(anna, wire.Head{Topic: "one/match"}, "last")
+		p.router.Extend(&p.Log)
+		if !p.router.inStep(&other.reader) {
+			t.Errorf("%d messages: a reader with one match has to scan them", count)
+		}
+		other.want("last")
+		if got := p.first.read(1); got != strings.Join(texts[:firstRead], ", ") {
+			t.Errorf("%d messages: the first read has %d, want %d", count, strings.Count(got, ",")+1, firstRead)
+		}
+		p.first.want(strings.Join(texts[firstRead:], ", "))
 	}
 }
 
