@@ -2,7 +2,6 @@ package node
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,7 +9,6 @@ import (
 
 	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/read/lag"
-	"hearsay/peer/internal/shell/loop"
 )
 
 // ReadersStatus summarizes the result of [Node.Readers].
@@ -53,19 +51,6 @@ const (
 	// ReadersStatus.Unnamed counts the readers that are left out.
 	maxReaderLags = 100
 )
-
-// refresh measures the readers for a status, if a measurement is due.
-func (l *lags) refresh(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, gaugePatience)
-	defer cancel()
-	done, _ := loop.Ask(ctx, l.shell.Loop, l.measureIfDue) // If the event loop does not respond, the status reports the reason.
-	if done != nil {
-		select {
-		case <-done:
-		case <-ctx.Done():
-		}
-	}
-}
 
 // measureIfDue starts the next measurement for the status, if one is due. It returns a channel that is closed when the
 // measurement ends, or nil if the caller should not wait.
