@@ -185,6 +185,19 @@ func TestTheMessagesBeforeAReportAreReportedOnceWhereTheyAreGoneToo(t *testing.T
 	}
 }
 
+// The reader has read nothing of the publisher, and was told of 10 and 11.
+func TestTheMessagesBeforeAReportAreNoLossUpToTheReadersFloor(t *testing.T) {
+	for floor, gaps := range map[uint64]uint64{8: 1, 9: 0} {
+		p := newPeer(1)
+		from := p.position()
+		from.Floors = []position.Mark{{Publisher: 7, Seq: floor}}
+		from.Marks = []position.Mark{{Publisher: reportStartKey(7), Seq: 9}, {Publisher: reportKey(7), Seq: 11}}
+		p.wait(time.Minute)
+		p.hear(gone(7, 11, 0))
+		p.resume(from).want(t, 0, gaps)
+	}
+}
+
 func TestACountThatContinuesAGapLeavesNothingToReport(t *testing.T) {
 	first := newPeer(1)
 	from := first.position()
