@@ -1,13 +1,13 @@
 package hostname
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"net/netip"
 	"os"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"hearsay/internal/lazy"
@@ -18,8 +18,8 @@ const (
 	// well be silent.
 	replicaTimeout = 500 * time.Millisecond
 	// engineTimeout applies instead to the name server that Docker runs for a compose network. It always knows the name, but
-	// it is part of the engine, which answers late while it starts many containers.
-	engineTimeout = 10 * time.Second
+	// it is part of the engine, which answers late while it starts many containers. The resolver waits as long for one query.
+	engineTimeout = 5 * time.Second
 )
 
 // patienceFor returns how long to wait for the name server of the given /etc/resolv.conf.
@@ -37,15 +37,22 @@ func patienceFor(resolvConf string) time.Duration {
 // to the name server of its network, by the container's address. /etc/hosts gives that address the id
 // as well, so it must not be asked first: an image needs /etc/nsswitch.conf with "hosts: dns files".
 // Only a host name that looks like such an id is asked about, so other machines wait for nothing, and
-// a host name that somebody chose stands.
-func Find(ctx context.Context) string {
+// a host name that somebody chose stands. Silent DNS takes half a second at most.
+func Find(ctx context.Context) string { return find(ctx, replicaTimeout) }
+
+// FindPatiently is Find for a peer, which keeps the name for its whole run. It waits longer for Docker's own name server.
+func FindPatiently(ctx context.Context) string {
+	resolvConf, _ := os.ReadFile("/etc/resolv.conf") // Without the file, the name server is not the engine's.
+	return find(ctx, patienceFor(string(resolvConf)))
+}
+
+func find(ctx context.Context, patience time.Duration) string {
 	host, err := os.Hostname()
 	if err != nil {
 		return ""
 	}
 	if ContainerID().MatchString(host) {
-		resolvConf, _ := os.ReadFile("/etc/resolv.conf") // Without the file, the name server is not the engine's.
-		if name := reverseName(ctx, patienceFor(string(resolvConf)), localAddrs(), net.DefaultResolver.LookupAddr); name != "" {
+		if name := reverseName(ctx, patience, localAddrs(), net.DefaultResolver.LookupAddr); name != "" {
 			return name
 		}
 	}
@@ -77,23 +84,28 @@ func localAddrs() []netip.Addr {
 func reverseName(ctx context.Context, patience time.Duration, addrs []netip.Addr, lookup func(context.Context, string) ([]string, error)) string {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	found := make([]string, len(addrs))
-	var lookups sync.WaitGroup
+	type answer struct {
+		index int
+		name  string
+	}
+	answers := make(chan answer, len(addrs))
 	for i, addr := range addrs {
-		lookups.Go(func() {
+		go func() {
 			names, _ := lookup(ctx, addr.String()) // no name is as good as an error
-			if found[i] = replicaName(names); found[i] != "" {
+			answers <- answer{i, replicaName(names)}
+		}()
+	}
+	found := make([]string, len(addrs))
+	for range addrs {
+		select {
+		case a := <-answers:
+			if found[a.index] = a.name; a.name != "" {
 				time.AfterFunc(replicaTimeout, cancel)
 			}
-		})
-	}
-	lookups.Wait()
-	for _, name := range found {
-		if name != "" {
-			return name
+		case <-ctx.Done(): // A lookup ends at the deadline, but does not notice that it is cancelled.
 		}
 	}
-	return ""
+	return cmp.Or(found...)
 }
 
 // replicaName chooses among the names of one address. Docker gives one name, which includes the network. Podman gives no

@@ -130,3 +130,19 @@ func TestABusyEngineStillNamesTheReplica(t *testing.T) {
 		})
 	}
 }
+
+func TestCtrlCEndsTheWaitForAName(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, interrupt := context.WithCancel(t.Context())
+		time.AfterFunc(time.Second, interrupt)
+		start := time.Now()
+		got := reverseName(ctx, engineTimeout, []netip.Addr{netip.MustParseAddr("10.0.0.1")}, func(context.Context, string) ([]string, error) {
+			time.Sleep(engineTimeout) // as the real resolver does
+			return nil, errors.New("timeout")
+		})
+		if took := time.Since(start); got != "" || took != time.Second {
+			t.Errorf("%q after %v", got, took)
+		}
+		time.Sleep(engineTimeout)
+	})
+}

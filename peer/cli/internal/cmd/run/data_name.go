@@ -17,7 +17,7 @@ const (
 	// replica gets its own folder.
 	nameMark = "{name}"
 	// nameTries is how many times a peer in a container looks up its default name. One try is not
-	// enough, because the name server of a busy engine, such as Podman's, may answer too late.
+	// enough, because a busy Docker engine may not respond within replicaTimeout.
 	nameTries = 10
 )
 

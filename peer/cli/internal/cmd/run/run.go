@@ -144,7 +144,7 @@ func (c *Cmd) Run(s *iostreams.Streams) error {
 	cfg.Network = listening{cfg.Network, listener}
 	if cfg.Name == "" { // telemetry wants to know it before the node starts
 		at, _ := netip.ParseAddrPort(listener.Addr().String())
-		cfg.Name = node.NameAt(hostname.Find(ctx), at)
+		cfg.Name = node.NameAt(hostname.FindPatiently(ctx), at)
 	}
 	// A broken pipe is an error like others: the peer says goodbye first. And a peer that a shell runs in the background has no
 	// input from the terminal, but is not stopped for asking.
