@@ -1,6 +1,7 @@
 package overlay
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -55,6 +56,9 @@ func (o *Overlay) seekAcceptingPeer() {
 }
 
 // nextInTurn is the candidate that a sender dials next, or nil. If it chose by free slots, those that decline would starve a full one.
+// Of those that it has not dialled yet, it takes the one of which it has heard last: a referral is fresher than the join list.
 func (o *Overlay) nextInTurn() *peer {
-	return longestAgo(slices.DeleteFunc(slices.Clone(o.peers), func(p *peer) bool { return !o.mayDial(p) }))
+	candidates := slices.DeleteFunc(slices.Clone(o.peers), func(p *peer) bool { return !o.mayDial(p) })
+	slices.SortStableFunc(candidates, func(a, b *peer) int { return cmp.Compare(b.told, a.told) })
+	return longestAgo(candidates)
 }

@@ -2,6 +2,7 @@ package overlay
 
 import (
 	"fmt"
+	"net/netip"
 	"testing"
 	"time"
 
@@ -52,13 +53,15 @@ func TestASenderFindsTheOnePeerThatDoesNotDecline(t *testing.T) {
 func TestARefusedSenderDialsTheCandidatesInTurn(t *testing.T) {
 	c := newTalk(t, sendOnly)
 	c.announced('a')
+	c.o.Joined(c.now, []netip.AddrPort{host('x'), host('y')})
+	c.pass(time.Millisecond)
 	c.opened(1, 'a')
 	c.says(1, hello('a'))
 	c.said = nil
 	named := candidates('b', 'c')
 	named[0].Free = 0
 	c.says(1, wire.AppendRefer(nil, wire.Refer{Reason: wire.ReasonFull, Candidates: named}))
-	c.want("free slots are nothing to a sender", "hangup 1", "dial b")
+	c.want("a referral comes before the join list, and free slots are nothing to a sender", "hangup 1", "dial b")
 }
 
 func sendOnly(c *Config) { c.SendOnly = true }
