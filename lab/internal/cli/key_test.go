@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 	"hearsay/peer/api"
 	"hearsay/peer/keys"
 )
@@ -87,11 +88,13 @@ func TestReportHasNoKey(t *testing.T) {
 }
 
 // aPeer is where a peer of the lab serves its API.
-func aPeer(t *testing.T) string {
+func aPeer(t *testing.T) (addr string) {
 	t.Helper()
-	addr, err := api.Find("peer-1")
-	if err != nil {
-		t.Fatal(err)
-	}
+	// A peer can have its links a moment before it registers its API on this machine.
+	testkit.Eventually(t, 20*time.Second, "peer-1 is found", func() bool {
+		var err error
+		addr, err = api.Find("peer-1")
+		return err == nil
+	})
 	return addr
 }
