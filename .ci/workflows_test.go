@@ -36,11 +36,15 @@ func TestNoWorkflowFallsBackToStandIns(t *testing.T) {
 func TestTheFirstJobTestsTheImagesThatItBuilds(t *testing.T) {
 	type step struct{ Run string }
 	var job struct {
-		Env   map[string]string
-		Steps []step
+		Strategy struct{ Matrix struct{ OS []string } }
+		RunsOn   string `yaml:"runs-on"`
+		Env      map[string]string
+		Steps    []step
 	}
 	// The content of a mapping is its first key, its first value, and so on.
 	require.NoError(t, readWorkflow(t, "../.github/workflows/ci.yaml").Jobs.Content[1].Decode(&job))
+	require.Equal(t, "${{ matrix.os }}", job.RunsOn)
+	require.Subset(t, job.Strategy.Matrix.OS, []string{"ubuntu-24.04", "ubuntu-26.04"})
 
 	commands := slices.DeleteFunc(job.Steps, func(s step) bool { return s.Run == "" })
 	require.Equal(t, []step{{"docker compose build"}, {"go test -count=1 ./integration"}}, commands)
@@ -50,4 +54,23 @@ func TestTheFirstJobTestsTheImagesThatItBuilds(t *testing.T) {
 	require.NotEmpty(t, tag)
 	require.Equal(t, "hearsay-test-peer:"+tag, job.Env["PEER_IMAGE"])
 	require.Equal(t, "hearsay-test-lab:"+tag, job.Env["LAB_IMAGE"])
+}
+
+func TestANightlyJobTestsWithTheNewestGo(t *testing.T) {
+	var jobs map[string]struct {
+		Steps []struct {
+			Run  string
+			With map[string]string
+		}
+	}
+	nightly := readWorkflow(t, "../.github/workflows/nightly.yaml")
+	require.NoError(t, nightly.Jobs.Decode(&jobs))
+
+	var versions, commands []string
+	for _, step := range jobs["newest-go"].Steps {
+		versions = append(versions, step.With["go-version"])
+		commands = append(commands, step.Run)
+	}
+	require.Contains(t, versions, "stable")
+	require.Contains(t, commands, "env -u CI make test")
 }

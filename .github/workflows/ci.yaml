@@ -13,7 +13,11 @@ env:
 jobs:
   # The README's test command, on the images that the Dockerfiles build. It needs nothing else from this file.
   integration:
-    runs-on: ubuntu-24.04
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [ubuntu-24.04, ubuntu-26.04]   # The second has Docker 29.
+    runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     env:   # The tests find the images by this tag. Without it, they make their own from programs that they compile.
       HEARSAY_TEST_IMAGE_TAG: ci
@@ -33,7 +37,7 @@ jobs:
       - if: failure()
         uses: actions/upload-artifact@v6
         with:
-          name: evidence-integration
+          name: evidence-integration-${{ matrix.os }}
           path: ${{ runner.temp }}/evidence
           if-no-files-found: ignore
   linux:

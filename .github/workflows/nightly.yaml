@@ -38,6 +38,21 @@ jobs:
           name: evidence-${{ matrix.group }}
           path: ${{ runner.temp }}/evidence
           if-no-files-found: ignore
+  # The tests of a newcomer who has installed Go today. All other jobs use the oldest Go that go.mod allows.
+  newest-go:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 40
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0   # the tests build earlier releases
+      - uses: actions/setup-go@v6
+        with:
+          go-version: stable
+          check-latest: true
+      - run: sudo sysctl --ignore --write kernel.apparmor_restrict_unprivileged_userns=0
+      # Without CI, a test skips itself if it lacks a tool that only .ci/run installs.
+      - run: env -u CI make test
   elsewhere:
     strategy:
       fail-fast: false
