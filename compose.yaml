@@ -180,7 +180,7 @@ services:
   prometheus:
     <<: [*reads-checkout, *locked-down]
     profiles: [metrics]
-    image: prom/prometheus:v3.5.0
+    image: prom/prometheus:v3.5.5
     attach: false
     command:
       - --config.file=/etc/prometheus/prometheus.yaml
