@@ -29,8 +29,8 @@ type messageFields struct {
 	seq       uint64
 	interval  time.Duration // Record.Published minus Record.Before
 
-	all                         []byte // the record's fields, to which the offsets refer
-	contextAt, keyAt, custodyAt int
+	all                                []byte // the record's fields, to which the offsets refer
+	seqAt, contextAt, keyAt, custodyAt int
 }
 
 func (m *messageFields) context() []byte { return m.all[m.contextAt+1 : m.keyAt] }
@@ -39,14 +39,22 @@ func (m *messageFields) custody() []byte { return m.all[m.custodyAt:] }
 
 // split finds the fields of e. It returns false if the record is invalid. It ignores fields that a later release has added.
 func (d *decoder) split(e encoded, m *messageFields) bool {
+	if !m.locate(e) {
+		return false
+	}
+	m.publisher = d.publisher(m.all[:m.seqAt])
+	return m.publisher != nil
+}
+
+// locate does the work of split, except that it does not decode the publisher.
+func (m *messageFields) locate(e encoded) bool {
 	f := e.fields()
 	seqAt := fieldEnd(f, originSize)
 	if seqAt > len(f) {
 		return false
 	}
-	m.publisher = d.publisher(f[:seqAt])
 	seq, seqLen := binary.Uvarint(f[seqAt:])
-	if m.publisher == nil || seqLen <= 0 || seq == 0 || seq > wire.MaxSeq {
+	if seqLen <= 0 || seq == 0 || seq > wire.MaxSeq {
 		return false
 	}
 	interval, intervalLen := binary.Varint(f[seqAt+seqLen:])
@@ -56,6 +64,7 @@ func (d *decoder) split(e encoded, m *messageFields) bool {
 	m.seq = seq
 	m.interval = bounded(time.Duration(interval))
 	m.all = f
+	m.seqAt = seqAt
 	m.contextAt = seqAt + seqLen + intervalLen
 	m.keyAt = fieldEnd(f, m.contextAt)
 	m.custodyAt = fieldEnd(f, m.keyAt)

@@ -119,9 +119,10 @@ func (e *Encoder) Append(b []byte, r *Record) []byte {
 
 // A record may end with optional fields, which most records omit. Their first byte contains these flags.
 const (
-	flagLocal    = 1 << iota // Record.Local
-	flagLate                 // Record.Late; Record.Held follows
-	flagUnshared             // a varint follows: the record's time minus Record.Unshared
+	flagLocal     = 1 << iota // Record.Local
+	flagLate                  // Record.Late; Record.Held follows
+	flagUnshared              // a varint follows: the record's time minus Record.Unshared
+	flagAfterSync             // the saver had synced all earlier records; see syncflag.go
 )
 
 // appendCustody appends the optional fields that encode r.Local, r.Late, r.Held and r.Unshared.

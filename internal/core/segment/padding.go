@@ -15,7 +15,8 @@ import (
 //
 // Overwritten sectors reach the disk in any order. After a power cut, a sector may still have padding while later ones have
 // records. The filler is derived from the salt, and is not zeros, because a damaged sector often reads as zeros. So filler inside
-// a record proves that the record was never synced, and all other defects still count as damage.
+// a record means that the record was never synced, unless a later one says otherwise (syncflag.go). All other defects count as
+// damage.
 const (
 	// paddingSize is how far the padding reaches. Renewing it costs one commit of the journal, for about 500 small messages.
 	// It must be less than maxRecord.
@@ -56,6 +57,9 @@ type padState struct {
 // PadWith makes the saver pad its open segment. padder must write to the saver's Disk. Use it on a file system on which a sync
 // costs less after overwriting than after appending. Call it before the first Step.
 func (s *Saver) PadWith(padder Padder) { s.padder = padder }
+
+// wasPadded reports whether the open segment has had padding.
+func (s *Saver) wasPadded() bool { return s.pad.end > 0 }
 
 // appendRecords writes records to the open segment, whose Size must already include them.
 func (s *Saver) appendRecords(records []byte) error {

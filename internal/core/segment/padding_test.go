@@ -155,7 +155,7 @@ func TestAWriteMayStopOrBeginAtAnySector(t *testing.T) {
 		for _, boundary := range []int64{2 * blockSize, paddingSize} {
 			r := startPadded(t, uint64(before), 64<<20)
 			r.sendSynced(smallSyncsBeforePadding)
-			overhead := int64(len(AppendRecord(nil, savedMessage(1, r.now))) - 100)
+			overhead := int64(len(appendAfterSync(nil, AppendRecord(nil, savedMessage(1, r.now)))) - 100)
 			r.send(make([]byte, boundary-before-r.last().Size-overhead), true)
 			for range 3 {
 				r.send(make([]byte, 400), false)
@@ -183,14 +183,15 @@ func TestAWriteMayStopAtAnyByte(t *testing.T) {
 	}
 }
 
-func TestACopyThatTheWriterOvertakesHasTheFirstMessages(t *testing.T) {
+// Such a copy cannot be told from a disk that has lost writes.
+func TestACopyThatTheWriterOvertakesReportsItsHole(t *testing.T) {
 	r := startPadded(t, 1, 64<<20)
 	r.sendSynced(smallSyncsBeforePadding)
 	begun := r.content()[:blockSize]
 	r.sendSynced(200)
 	last, numbers := r.readAs(slices.Concat(begun, r.content()[blockSize:]))
-	if last.Damaged > 0 || len(numbers) != smallSyncsBeforePadding {
-		t.Errorf("the copy has %d messages and %d damaged bytes", len(numbers), last.Damaged)
+	if last.Damaged == 0 || numbers[smallSyncsBeforePadding-1] != smallSyncsBeforePadding || numbers[len(numbers)-1] != r.sent {
+		t.Errorf("the copy has %d damaged bytes, and the messages %v", last.Damaged, numbers)
 	}
 }
 

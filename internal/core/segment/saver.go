@@ -118,7 +118,11 @@ func (s *Saver) Add(records []byte) {
 	if needed := from + len(records); needed > cap(s.pending) {
 		s.pending = append(make([]byte, 0, s.roomFor(needed)), s.pending...)
 	}
-	s.pending = append(s.pending, records...)
+	if from == 0 && s.wasPadded() {
+		s.pending = appendAfterSync(s.pending, records)
+	} else {
+		s.pending = append(s.pending, records...)
+	}
 	for rest := s.pending[from:]; len(rest) > 0; s.added++ {
 		e := firstRecord(rest)
 		rest = rest[len(e):]

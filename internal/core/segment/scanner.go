@@ -55,7 +55,13 @@ func (s *scanner) record() encoded {
 			s.rest = s.rest[len(e):]
 			return e
 		}
-		if s.endsInPadding(skipped > 0) {
+		if s.atPadding(skipped > 0) {
+			if s.findLaterSync() {
+				// The disk has lost a synced write, or a running peer has overtaken this scan.
+				s.reread()
+				continue
+			}
+			s.endTorn()
 			s.segment.Damaged += skipped
 			return nil
 		}
@@ -72,23 +78,53 @@ func (s *scanner) record() encoded {
 	return nil
 }
 
-// endsInPadding ends the scan if the bytes at the start of s.rest were never overwritten by a synced record. Any later records
-// were not synced either, so the rest of the segment is torn.
-func (s *scanner) endsInPadding(afterDamage bool) bool {
-	t := tail{s.segment.id, s.next - int64(len(s.rest)), s.rest}
+// tail returns the bytes that have been read and not yet scanned.
+func (s *scanner) tail() tail { return tail{s.segment.id, s.next - int64(len(s.rest)), s.rest} }
+
+// onlyPaddingRemains reports whether the rest of the scanned range has nothing but padding.
+func (s *scanner) onlyPaddingRemains() bool { return s.next == s.end && s.tail().isPadding() }
+
+// atPadding reports whether s.rest begins with padding that no record has overwritten completely,
+// and that is not known to be synced.
+func (s *scanner) atPadding(afterDamage bool) bool {
+	t := s.tail()
 	atRecord := !afterDamage || bytes.HasPrefix(t.bytes, t.id.salt[:])
 	if !atRecord || t.offset < s.segment.synced || s.segment.Err != nil {
 		return false
 	}
-	padded := s.next == s.end && t.isPadding()
-	if !padded && !t.startsWithHead() && !t.hasFillerInRecord() {
+	return s.onlyPaddingRemains() || t.startsWithHead() || t.hasFillerInRecord()
+}
+
+// findLaterSync looks for a record behind the start of s.rest that was written after a sync. If
+// there is one, the segment counts as synced up to it.
+func (s *scanner) findLaterSync() bool {
+	if s.onlyPaddingRemains() {
 		return false
 	}
-	s.segment.Torn += s.end - t.offset
-	s.segment.padded = padded
+	from := s.tail().offset
+	ahead := scanner{disk: s.disk}
+	// Padding does not end the scan of a segment that is synced to its end.
+	ahead.seek(&Segment{File: s.segment.File, id: s.segment.id, synced: s.end}, block{from, s.end})
+	for e := ahead.record(); e != nil; e = ahead.record() {
+		if e.followsSync() {
+			s.segment.synced = ahead.placeOf(e).from
+		}
+	}
+	return s.segment.synced > from
+}
+
+// reread reads s.rest again, and leaves the records before it valid.
+func (s *scanner) reread() {
+	s.next -= int64(len(s.rest))
+	s.read(s.rest)
+}
+
+// endTorn ends the scan, and counts the rest of the range as torn.
+func (s *scanner) endTorn() {
+	s.segment.Torn += s.end - s.tail().offset
+	s.segment.padded = s.onlyPaddingRemains()
 	s.rest = nil
 	s.next = s.end
-	return true
 }
 
 // here returns the record at the start of s.rest, if it is intact. Otherwise short reports whether the record looks like a write
@@ -106,9 +142,20 @@ func (s *scanner) here() (e encoded, short bool) {
 	}
 	e = s.rest[:size]
 	if e.checksum() != binary.LittleEndian.Uint32(e[crcAt:]) || e.bodyAt() > len(e) {
-		return nil, len(e) < len(s.rest) && allZero(s.rest[len(e)-1:])
+		return nil, s.zerosBeginIn(e)
 	}
 	return e, false
+}
+
+// zerosBeginIn reports whether the file has only zeros from a point inside e, which is at the start
+// of s.rest. A body may end with zeros of its own, so those at the very end of the file count only
+// if they fill its last sector.
+func (s *scanner) zerosBeginIn(e encoded) bool {
+	if len(e) < len(s.rest) {
+		return allZero(s.rest[len(e)-1:])
+	}
+	inLastSector := int((s.next-1)%sectorSize) + 1
+	return allZero(e[max(len(e)-inLastSector, 0):])
 }
 
 // onlyLengthIsWrong reports whether b is one complete record in which only the length field is damaged.

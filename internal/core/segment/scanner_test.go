@@ -87,3 +87,20 @@ func TestARecordIsIntactOnlyWithItsSaltAndAPossibleLength(t *testing.T) {
 		}
 	}
 }
+
+// The file's new size has reached the disk, and its last sectors have not.
+func TestZerosFromAnySectorOfTheLastRecordAreATornWrite(t *testing.T) {
+	for size := 2 * sectorSize; size <= 3*sectorSize; size++ {
+		disk := newFakeDisk()
+		last := savedMessage(2, savedDay)
+		last.Body = bytes.Repeat([]byte{'x'}, size)
+		file := disk.put(headerAt(0), savedMessage(1, savedDay), last)
+		for from := (len(file.data) - 1) / sectorSize * sectorSize; from > 0; from -= sectorSize {
+			clear(file.data[from:])
+			contents, err := ReadFolder(disk, func(string, *Record) {})
+			if s := contents.Segments[0]; err != nil || s.Damaged > 0 || s.Messages != 1 || s.Torn != int64(len(AppendRecord(nil, last))) {
+				t.Fatalf("with zeros from byte %d of %d: %d messages, %d damaged bytes and %d torn ones (%v)", from, len(file.data), s.Messages, s.Damaged, s.Torn, err)
+			}
+		}
+	}
+}

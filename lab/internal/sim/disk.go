@@ -225,7 +225,6 @@ func (d *disk) tear(f *file) {
 		f.bytes = f.bytes[:kept]
 	case way == 5:
 		clear(f.bytes[max(kept/sector*sector, f.synced):])
-		d.scrambled = d.scrambled || kept/sector*sector > f.synced // The surviving prefix may end inside the last record.
 	default:
 		for at := f.synced; at < len(f.bytes); at = (at/sector + 1) * sector {
 			if d.rng.IntN(2) == 0 {
