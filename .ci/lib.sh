@@ -15,6 +15,7 @@ releases=(
 	d1380f84   # 0.9.0
 	4d2d398f   # 0.10.0
 	d4fcce47   # 0.11.0
+	e81010a5   # 0.12.0
 )
 last_release=${releases[${#releases[@]} - 1]}
 

@@ -37,7 +37,8 @@ var releases = []struct {
 	{"06f02c6b", withBundlesAndBridgeNames, false}, // 0.8.0
 	{"d1380f84", withBundlesAndBridgeNames, false}, // 0.9.0
 	{"4d2d398f", withBundlesAndBridgeNames, true},  // 0.10.0
-	{"d4fcce47", withFloors, true},                 // 0.11.0
+	{"d4fcce47", withoutFolderIDs, true},           // 0.11.0
+	{"e81010a5", withFolderIDsAndPadding, true},    // 0.12.0
 }
 
 // steppingStone is release 0.11.0, the last that links with all earlier ones. An older site is upgraded through it.
@@ -68,9 +69,11 @@ func TestEarlierReleasesKeepWorking(t *testing.T) {
 	}
 	testkit.Slow(t)
 	current := compile(t, filepath.Join("..", ".."))
-	stone := compile(t, unpack(t, steppingStone))
+	var stone build // only the older releases need it
+	if nightly.On() {
+		stone = compile(t, unpack(t, steppingStone))
+	}
 	t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // where peers leave notes
-	t.Run("unreleased", func(t *testing.T) { withFolderIDs(t, builds{old: current, stone: stone, current: current}) })
 	for i, release := range releases {
 		t.Run(release.commit, func(t *testing.T) {
 			if i < len(releases)-1 {
@@ -186,12 +189,17 @@ func withFloors(t *testing.T, b builds) {
 	withBundlesAndBridgeNames(t, b)
 	b.upgrade(t, "a position with floors", floorsOpen)
 	b.upgrade(t, "a machine is renamed at its upgrade", aRenamedFolderOpens)
-	b.upgrade(t, "the notes of a later release", laterNotesAreHarmless)
 	b.upgrade(t, "a name resumes from its record", aNameResumes)
 }
 
-// withFolderIDs has the checks for the first release after 0.11.0. Until that exists, today's programs write the data.
-func withFolderIDs(t *testing.T, b builds) {
+func withoutFolderIDs(t *testing.T, b builds) {
+	withFloors(t, b)
+	b.upgrade(t, "the notes of a later release", laterNotesAreHarmless)
+}
+
+func withFolderIDsAndPadding(t *testing.T, b builds) {
+	withFloors(t, b)
+	b.bothWays(t, "a padded segment", aPaddedSegmentOpens)
 	b.upgrade(t, "the notes of the boot and of the folder", notesOpen)
 	b.upgrade(t, "the records of namesakes", namesakeRecordsOpen)
 	b.upgrade(t, "the folder in a reader's record", aNameResumesAtARenamedMachine)

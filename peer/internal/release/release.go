@@ -4,4 +4,4 @@ package release
 
 // Number is the version number of this source tree. The Makefile parses this line, so keep its
 // form. It is a variable because the Makefile sets it with a linker flag.
-var Number = "0.12.0"
+var Number = "0.13.0"

@@ -17,8 +17,8 @@ import (
 	"hearsay/internal/testkit"
 )
 
-// previousRelease is the commit of release 0.11.0.
-const previousRelease = "d4fcce47"
+// previousRelease is the commit of release 0.12.0.
+const previousRelease = "e81010a5"
 
 // plant is a keyed mesh of real peers. Each is on a host of its own: a network namespace whose eth0 is plugged into the bridge br0 of
 // one more. Commands reach a peer by its socket, from the test's own namespace, which has only loopback.
@@ -44,7 +44,7 @@ func newPlant(t *testing.T) *plant {
 	s := &plant{t: t, dir: dir, hosts: map[string]string{}, peers: map[string]*program{}}
 	s.peer = filepath.Join(dir, "hearsay")
 	s.lab = filepath.Join(dir, "hearsay-lab")
-	s.former = filepath.Join(dir, "hearsay-0.11.0")
+	s.former = filepath.Join(dir, "hearsay-0.12.0")
 	build := exec.Command("sh", "-ec", `go build -o "$1" ./peer; go build -o "$2" ./lab
 		mkdir "$3.src"; git archive `+previousRelease+` | tar -x -C "$3.src"; go build -C "$3.src" -o "$3" ./peer
 		umask 077; "$1" keygen >"$4"`, "sh", s.peer, s.lab, s.former, filepath.Join(dir, "key"))
