@@ -180,7 +180,7 @@ func siteHasTroubledPeers(s *plant, p *page) {
 	p.reads("#verdict", "Nothing is wrong")
 
 	s.start(s.former, "till-2")
-	p.finds("mixed-releases", `v0\.11\.0 on till-2`)
+	p.finds("mixed-releases", `v0\.12\.0 on till-2`)
 	s.on(s.host("cellar"), "mountpoint -q %[1]s; cat /dev/zero >%[1]s/filler || true", s.data("cellar"))
 	s.start(s.peer, "roof", "--retain-bytes", "2MiB")
 	s.do("hall", bulk)
