@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"net"
 	"net/http"
 	"net/url"
@@ -22,7 +23,7 @@ import (
 	"hearsay/peer/node"
 )
 
-// Client talks to a running peer.
+// Client talks to a running peer. Each call continues the trace of its context.
 type Client struct {
 	base    string
 	socket  string // the path, if it is called by a Unix socket
@@ -68,7 +69,7 @@ func (c *Client) Keyed(r *keys.Ring) *Client {
 	return c
 }
 
-// Send publishes text at the peer. A valid traceparent makes it part of that trace; empty is none.
+// Send publishes text at the peer. For traceparent, see [Client.Post].
 func (c *Client) Send(ctx context.Context, text []byte, traceparent string) (Published, error) {
 	return c.SendOnce(ctx, "", text, traceparent)
 }
@@ -119,9 +120,7 @@ func (c *Client) doBy(ctx context.Context, client *http.Client, method, path str
 	if err != nil {
 		return nil, nil, err
 	}
-	if header != nil {
-		req.Header = header
-	}
+	maps.Copy(req.Header, header)
 	resp, err := client.Do(req)
 	if err != nil {
 		return nil, nil, c.unanswered(err)
@@ -150,7 +149,7 @@ func (c *Client) getWith(ctx context.Context, path string, query url.Values, hea
 	if err != nil {
 		return nil, err
 	}
-	req.Header = header
+	maps.Copy(req.Header, header)
 	req.URL.RawQuery = encodeQuery(query)
 	endless := http.Client{Transport: c.http.Transport}
 	resp, err := endless.Do(req)

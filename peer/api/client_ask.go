@@ -50,11 +50,10 @@ func (c *Client) open(ctx context.Context, method, path string, query url.Values
 }
 
 func (c *Client) begin(ctx context.Context, method, target string, body []byte, traceparent string) (*http.Response, error) {
-	req, err := c.newRequest(ctx, method, target, bytes.NewReader(body))
+	req, err := c.newRequest(withParent(ctx, traceparent), method, target, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
 	}
-	setTraceHeaders(ctx, req.Header, traceparent)
 	endless := http.Client{Transport: c.http.Transport}
 	resp, err := endless.Do(req)
 	if err != nil {
@@ -98,7 +97,7 @@ type AskOptions struct {
 	// Failures makes Ask yield each failure as soon as a responder reports it, as an error of the type *node.Failure. Such an
 	// error does not end the iteration.
 	Failures bool
-	// Traceparent makes the request part of a trace, if it is valid.
+	// Traceparent is the parent of the request in place of the span in the context, if it is valid.
 	Traceparent string
 }
 
@@ -175,7 +174,7 @@ func (c *Client) askError(last *askReport, answered bool) error {
 }
 
 // Reply answers request with the headers and the text of post. traceparent is the parent span of the reply. If it is empty,
-// the request is the parent.
+// the parent is the span in ctx if that is in the request's trace, and otherwise the request.
 func (c *Client) Reply(ctx context.Context, request *Message, post node.Post, traceparent string) (Published, error) {
 	if err := checkReply(&post); err != nil {
 		return Published{}, err
@@ -186,7 +185,9 @@ func (c *Client) Reply(ctx context.Context, request *Message, post node.Post, tr
 	}
 	post.Transient = true
 	post.Headers = correlation.Answer(request.AllHeaders(), post.Headers)
-	traceparent = cmp.Or(traceparent, request.Traceparent)
+	if traceparent == "" && !inSameTrace(ctx, request.Traceparent) {
+		traceparent = request.Traceparent
+	}
 	if tracing.StateOf(ctx) == (tracing.State{}) {
 		ctx = tracing.ContinueText(ctx, traceparent, tracing.StateIn(request.AllHeaders()))
 	}

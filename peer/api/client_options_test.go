@@ -96,8 +96,9 @@ func TestEachFieldOfAPostIsObeyedOrRefused(t *testing.T) {
 	}
 	// Requests and replies are always transient.
 	walkFields(t, "Ask", post, func(c *Client, p node.Post) error { return ask(c, p, AskOptions{}) }, "Transient")
-	// The client always asks for failures, since its last error names them.
-	walkFields(t, "Ask", AskOptions{}, func(c *Client, o AskOptions) error { return ask(c, post, o) }, "Failures")
+	// The client always asks for failures, since its last error names them. It sends only a valid
+	// traceparent, so the walk begins with one.
+	walkFields(t, "Ask", AskOptions{Traceparent: contextsSpan}, func(c *Client, o AskOptions) error { return ask(c, post, o) }, "Failures")
 	request := ToMessage(&node.Message{Topic: "a", Headers: []node.Header{{Key: node.ReplyTo, Value: "$hearsay/reply/1"}}})
 	walkFields(t, "Reply", node.Post{}, func(c *Client, p node.Post) error {
 		_, err := c.Reply(ctx, &request, p, "")

@@ -17,8 +17,8 @@ import (
 // node, with an error that wraps [node.ErrBadPost]. If the message may have been published despite
 // an error, the error says so.
 //
-// traceparent is the W3C parent span of the message, or empty. The tracestate and the baggage come
-// from ctx.
+// The message's parent is the span in ctx, unless traceparent names another in W3C format. The
+// tracestate and the baggage come from ctx.
 func (c *Client) Post(ctx context.Context, post node.Post, traceparent string) (Published, error) {
 	if err := checkPost(&post); err != nil {
 		return Published{}, err
@@ -92,7 +92,7 @@ func (c *Client) post(ctx context.Context, path string, post *node.Post, tracepa
 	if post.Single {
 		header.Set(singleHeader, "true")
 	}
-	setTraceHeaders(ctx, header, traceparent)
+	ctx = withParent(ctx, traceparent)
 	var sent atomic.Bool // sent is true while the request is sent but unanswered.
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		WroteHeaders:         func() { sent.Store(true) },

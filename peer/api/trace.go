@@ -5,6 +5,9 @@ import (
 	"net/http"
 	"strings"
 
+	"go.opentelemetry.io/otel/trace"
+
+	"hearsay/internal/core/wire"
 	"hearsay/internal/tracelabel"
 	"hearsay/peer/internal/format/tracing"
 )
@@ -26,13 +29,33 @@ func inTraceOf(ctx context.Context, r *http.Request) context.Context {
 	return tracing.ContinueText(ctx, r.Header.Get("Traceparent"), state)
 }
 
-// setTraceHeaders gives a request its traceparent, and the tracestate and baggage of ctx.
-func setTraceHeaders(ctx context.Context, header http.Header, traceparent string) {
-	state := tracing.StateOf(ctx)
-	if traceparent != "" {
-		header.Set("Traceparent", traceparent)
+// withParent returns ctx with its span replaced by traceparent, if that is valid. The tracestate
+// and the baggage stay.
+func withParent(ctx context.Context, traceparent string) context.Context {
+	state := tracing.State{Tracestate: trace.SpanContextFromContext(ctx).TraceState().String()}
+	return tracing.ContinueText(ctx, traceparent, state)
+}
+
+// inSameTrace reports whether ctx has a span in the trace of traceparent.
+func inSameTrace(ctx context.Context, traceparent string) bool {
+	other, err := wire.ParseContext(traceparent)
+	return err == nil && other.Trace == spanOf(ctx).Trace
+}
+
+// spanOf returns the span in ctx. The result is not valid if there is none.
+func spanOf(ctx context.Context) wire.Context {
+	span := trace.SpanContextFromContext(ctx)
+	return wire.Context{Trace: wire.TraceID(span.TraceID()), Span: wire.SpanID(span.SpanID()), Sampled: span.IsSampled()}
+}
+
+// setTraceHeaders gives a request the span, the tracestate and the baggage of ctx. It does not use
+// OpenTelemetry's global propagator, which does nothing unless the program has set it.
+func setTraceHeaders(ctx context.Context, header http.Header) {
+	if span := spanOf(ctx); span.Valid() {
+		header.Set("Traceparent", span.String())
 	}
-	if traceparent != "" && state.Tracestate != "" {
+	state := tracing.StateOf(ctx)
+	if state.Tracestate != "" {
 		header.Set("Tracestate", state.Tracestate)
 	}
 	if state.Baggage != "" {
