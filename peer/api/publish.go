@@ -101,7 +101,10 @@ func (s *Server) publishBody(w http.ResponseWriter, r *http.Request, post node.P
 	w.Header().Set(batchHeader, strconv.Itoa(MaxBatchLines))
 	warning := joinWarnings(postWarning(&post, "body"), plusWarning(r), encodingWarning(r), charsetWarning(r), topicWarning(r, post.Topic, post.Text))
 	warning = joinWarnings(warning, unconfirmedWarning(unconfirmed))
-	answer(w, http.StatusOK, Published{ID: receipt.ID(), TraceID: receipt.TraceID(), Transient: receipt.Transient, Unconfirmed: unconfirmed, Warning: warning})
+	answer(w, http.StatusOK, Published{
+		ID: receipt.ID(), TraceID: receipt.TraceID(), Transient: receipt.Transient,
+		Unconfirmed: unconfirmed, Repeated: receipt.Repeated, Warning: warning,
+	})
 }
 
 // sync waits until the published messages are on disk, or have the requested number of copies.

@@ -82,6 +82,9 @@ type Published struct {
 	// Unconfirmed says that the peer has no data folder, and that no neighbor has confirmed the message. It is lost if the peer
 	// stops before a neighbor gets it.
 	Unconfirmed bool `json:"unconfirmed,omitempty"`
+	// Repeated says that the idempotency key was known, so that nothing was published. ID and TraceID
+	// are those of the first message with that key. A peer before release 0.13.0 never sets it.
+	Repeated bool `json:"repeated,omitempty"`
 	// Warning says that the message may not be what the request meant.
 	Warning string `json:"warning,omitempty"`
 	// NotSampled is node.Receipt.NotSampled. It comes in the header Not-Sampled.

@@ -192,8 +192,11 @@ func TestAnImportsKeysAndOthersOutliveEachOtherAndARestart(t *testing.T) {
 		second, err := l.start(1, 2, m.configure).SendAll(t.Context(), posts)
 		must(t, err)
 		for i := range posts {
-			if first[i].ID() != second[i].ID() || first[i].Repeated || second[i].Repeated != posts[i].Bulk {
+			if first[i].ID() != second[i].ID() || first[i].Repeated || !second[i].Repeated {
 				t.Fatalf("%q gives %+v, and then %+v", posts[i].Key, first[i], second[i])
+			}
+			if awaited := second[i].inOutbox(); awaited.MayBeGone() != posts[i].Bulk {
+				t.Fatalf("only an import is excused from the copies of an expired message, but %q gives %+v", posts[i].Key, awaited)
 			}
 		}
 	})

@@ -14,8 +14,8 @@ const MaxKey = outbox.MaxKey
 var ErrKeyUsed = outbox.ErrKeyUsed
 
 // PublishOnce is Publish for a caller that does not know whether an earlier try succeeded. If this node has published a
-// message under the same key, it publishes nothing, and returns that message's receipt, or ErrKeyUsed if its text was another
-// one. It remembers the last 4096 keys. Other nodes do not know them.
+// message under the same key, it publishes nothing, and returns that message's receipt with Repeated set, or ErrKeyUsed if its
+// text was another one. It remembers the last 4096 keys. Other nodes do not know them.
 //
 // With Config.Data the keys outlive a restart, and the message is synced before other peers get it. While the disk fails, a new
 // key is refused with ErrNotSaved.

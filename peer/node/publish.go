@@ -21,7 +21,8 @@ type Receipt struct {
 	Seq    uint64
 	// Transient says that it was sent as a transient message, also if Config.TransientTopics has decided that.
 	Transient bool
-	// Repeated says that the key of a Bulk post was known, so that nothing was published.
+	// Repeated says that the post's key was known, so that nothing was published. The receipt then
+	// names the first message with that key.
 	Repeated bool
 	// NotSampled says why a post with Single is not traced: "off" without a collector, "sampler" or "limit". It is empty if the message is
 	// traced, for a retry, and for any other post.
@@ -30,6 +31,7 @@ type Receipt struct {
 	parent wire.Context
 	copies int8 // Post.Copies
 	keyed  bool
+	strict bool // This is outbox.Receipt.Strict.
 }
 
 func receiptOf(accepted outbox.Receipt) (r Receipt) {
@@ -46,6 +48,7 @@ func (r *Receipt) set(accepted *outbox.Receipt) {
 	r.parent = accepted.Parent
 	r.copies = int8(accepted.Copies)
 	r.keyed = accepted.Keyed
+	r.strict = accepted.Strict
 }
 
 // inOutbox yields receipts as the outbox knows them.
@@ -60,7 +63,7 @@ func inOutbox(receipts []Receipt) iter.Seq[outbox.Receipt] {
 }
 
 func (r *Receipt) inOutbox() outbox.Receipt {
-	known := outbox.Receipt{ID: outbox.ID{Origin: r.Origin, Seq: r.Seq}, Copies: int(r.copies), Keyed: r.keyed, Repeated: r.Repeated}
+	known := outbox.Receipt{ID: outbox.ID{Origin: r.Origin, Seq: r.Seq}, Copies: int(r.copies), Keyed: r.keyed, Repeated: r.Repeated, Strict: r.strict}
 	if r.Transient {
 		known.Lane = outbox.Transient
 	}

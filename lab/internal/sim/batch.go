@@ -159,6 +159,6 @@ func (a *attempt) report(err error) {
 		return
 	}
 	for i, o := range a.accepted {
-		o.judge.NoteBatchAcknowledged(a.receipts[i].Repeated)
+		o.judge.NoteBatchAcknowledged(a.receipts[i].MayBeGone())
 	}
 }

@@ -34,10 +34,14 @@ type Receipt struct {
 	Parent   wire.Context // the publisher's span, if it has one
 	Copies   int          // the number of copies that the sender asked for
 	Keyed    bool
-	Repeated bool // the receipt is for a retry of a bulk post
+	Repeated bool // The post's key was known, so nothing was published.
+	Strict   bool // The repeated post is not bulk, so it needs its copies even if its message has expired.
 
 	NotSampled string // why a post with Post.Single set is not traced; otherwise empty, and empty for a retry
 }
+
+// MayBeGone reports whether the message is acknowledged without copies once it has left the log.
+func (r *Receipt) MayBeGone() bool { return r.Repeated && !r.Strict }
 
 // AcceptText is like Accept, for a message without a topic, of at most wire.MaxBody bytes. The caller must hold the node's
 // lock.

@@ -124,13 +124,13 @@ func (o *Outbox) Request(receipts iter.Seq[Receipt]) (*Request, error) {
 
 func (r *Request) include(m *Receipt) {
 	for i := range r.runs {
-		if x := &r.runs[i]; x.origin == m.Origin && x.repeated == m.Repeated {
+		if x := &r.runs[i]; x.origin == m.Origin && x.repeated == m.MayBeGone() {
 			x.First = min(x.First, m.Seq)
 			x.Last = max(x.Last, m.Seq)
 			return
 		}
 	}
-	r.runs = append(r.runs, run{replica.Range{Publisher: journal.Publisher(m.Origin), First: m.Seq, Last: m.Seq}, m.Origin, m.Repeated})
+	r.runs = append(r.runs, run{replica.Range{Publisher: journal.Publisher(m.Origin), First: m.Seq, Last: m.Seq}, m.Origin, m.MayBeGone()})
 }
 
 // Await registers a caller that waits for r. Within CopiesLimit, the caller is answered with nil, a *Shortfall, a *DiskError

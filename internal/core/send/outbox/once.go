@@ -19,7 +19,7 @@ func (o *Outbox) acceptUnlessRetry(now time.Time, p *Post, accept func() (Receip
 		return Receipt{}, ErrKeyUsed
 	case known:
 		o.saveAgain(now, retry.Resave)
-		r := Receipt{ID: retry.ID, Parent: retry.Parent, Repeated: p.Bulk}
+		r := Receipt{ID: retry.ID, Parent: retry.Parent, Repeated: true, Strict: !p.Bulk}
 		o.complete(p, &r)
 		return r, nil
 	}

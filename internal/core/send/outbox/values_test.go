@@ -102,7 +102,10 @@ func TestAValueHasItsVersionOrAReasonWhyNot(t *testing.T) {
 	keyed.Key = "k"
 	first := d.mustPost(keyed)
 	d.turn()
-	if again := d.mustPost(keyed); again != first || d.Accepted() != 1 {
+	want := first
+	want.Repeated = true
+	want.Strict = true
+	if again := d.mustPost(keyed); again != want || d.Accepted() != 1 {
 		t.Errorf("the retry of %+v gets %+v", first, again)
 	}
 	keyed.Keep = false

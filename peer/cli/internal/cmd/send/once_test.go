@@ -59,7 +59,7 @@ func TestSendAgain(t *testing.T) {
 	t.Parallel()
 	p := clitest.StartPeer(t, clitest.FreeGroup(), "ann")
 	var first string
-	for range 3 {
+	for try := range 3 {
 		var out, errs bytes.Buffer
 		if code := clitest.Call([]string{"send", "--to", p.API, "--id", "order-7", "hello"}, nil, &out, &errs); code != exit.OK {
 			t.Fatalf("exit %d: %s", code, errs.String())
@@ -69,6 +69,9 @@ func TestSendAgain(t *testing.T) {
 		}
 		if out.String() != first {
 			t.Errorf("another message: %q and %q", first, out.String())
+		}
+		if saysRepeat := strings.Contains(errs.String(), "this is a repeat"); saysRepeat != (try > 0) {
+			t.Errorf("try %d says %q", try, errs.String())
 		}
 	}
 	var out, errs bytes.Buffer

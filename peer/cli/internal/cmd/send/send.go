@@ -41,7 +41,7 @@ type Cmd struct {
 	Jaeger string             `help:"URL of the Jaeger UI, such as http://127.0.0.1:16686. The command then prints a link to the trace." placeholder:"URL"`
 	Title  bool               `env:"-" help:"Put the text's first words into the title of its trace, if the peer runs with PEER_TRACE_PAYLOADS. It is for messages that you send by hand."`
 	JSON   bool               `name:"json" help:"Print each answer as JSON."`
-	ID     string             `name:"id" help:"An idempotency key of your own. If you send the same key several times, the peer publishes the message only once. It cannot be combined with --once or --lines." placeholder:"ID"`
+	ID     string             `name:"id" help:"An idempotency key that no other message ever has, such as a UUID. If you send the message again with it, the peer publishes it only once, and the command reports the repeat. It cannot be combined with --once or --lines." placeholder:"ID"`
 	Lines  bool               `help:"Send each line of standard input as a message."`
 	Raw    bool               `help:"Send standard input as one message, byte for byte."`
 	Import bool               `env:"-" help:"Read JSON lines from standard input, and send each as a message. A line can have its own topic, headers, keep and idempotency_key. The output of get --json and listen --json is valid input."`
@@ -227,6 +227,9 @@ func (c *Cmd) sendText(s *iostreams.Streams, send sender, post node.Post, result
 	sent, err := send.one(post)
 	if err != nil {
 		return err
+	}
+	if sent.Repeated {
+		s.Sayf("this is a repeat: the peer has already published the message with --id %q, and does not publish it again; a new message needs a new --id", post.Key)
 	}
 	traces.SayNotSampled(s, sent.NotSampled, c.Jaeger != "")
 	if err := post.CheckKey(); err != nil {
