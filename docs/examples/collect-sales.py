@@ -42,7 +42,8 @@ for line in stream:
     try:
         with db:  # one transaction: the sale and the position, or neither
             if "text" in event:
-                row = (event.get("key", event["id"]), event["name"], event["time"], event["text"])
+                key = event.get("headers", {}).get("retry-of") or event.get("key") or event["id"]
+                row = (key, event["name"], event["time"], event["text"])
                 db.execute("INSERT OR IGNORE INTO sales VALUES (?, ?, ?, ?)", row)
                 if db.execute("SELECT body FROM sales WHERE id = ?", row[:1]).fetchone() != row[3:]:
                     conflict = db.execute("INSERT OR IGNORE INTO conflicts VALUES (?, ?, ?, ?)", row).rowcount

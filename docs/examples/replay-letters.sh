@@ -4,6 +4,7 @@
 #	replay-letters.sh FILE
 #
 # Each letter gets an idempotency key, so a second run at the same peer repeats none.
+# The header retry-of has the key of the first message, also in a replay of a replay.
 set -eu
 letters=${1:?name the file with the dead letters from hearsay listen --json}
 

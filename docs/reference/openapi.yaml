@@ -739,6 +739,7 @@ components:
         trace_id: {type: string}
         transient: {type: boolean, description: It is a transient message. Otherwise it is an event}
         unconfirmed: {type: boolean, description: "The peer has no data folder, and no neighbor has confirmed the message"}
+        repeated: {type: boolean, description: "The Idempotency-Key was known, so nothing was published, and the IDs are those of the first message"}
         warning: {type: string, description: The message may not be what the request meant}
     Batch:
       type: object

@@ -3,7 +3,10 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"crypto/sha256"
+	"fmt"
 	"log"
 	"os"
 	"os/signal"
@@ -48,8 +51,8 @@ func work(ctx context.Context, peer *api.Reconnector) error {
 		if line.ID == "" {
 			continue // The line is a notice, not a message.
 		}
-		// An order can come again after a crash. The key lets readers recognize a repeated invoice.
-		invoice := node.Post{Topic: "invoices/new", Key: "invoice-" + line.ID, Text: line.Payload()}
+		// An order can come again after a crash or a replay. Its invoice then has the same key.
+		invoice := node.Post{Topic: "invoices/new", Key: invoiceKey(&line.Message), Text: line.Payload()}
 		err = peer.Retry(ctx, func(client *api.Client) error {
 			_, err := client.Post(ctx, invoice, line.Traceparent)
 			return err
@@ -63,4 +66,18 @@ func work(ctx context.Context, peer *api.Reconnector) error {
 		}
 		log.Printf("billed %q", line.Text)
 	}
+}
+
+// invoiceKey derives the idempotency key of an invoice from that of its order.
+func invoiceKey(order *api.Message) string {
+	key := cmp.Or(order.Key, order.ID)
+	for _, header := range order.AllHeaders() {
+		if header.Key == "retry-of" { // The order is a replayed dead letter.
+			key = header.Value
+		}
+	}
+	// The hash includes the payload. Otherwise the peer would refuse the invoice of another order
+	// that has the same key by mistake, and the worker would stop.
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %s", key, order.Payload()))
+	return fmt.Sprintf("invoice-%x", sum[:16])
 }
