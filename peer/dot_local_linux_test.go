@@ -21,7 +21,8 @@ import (
 )
 
 // answerAsOffice adds the interface eth0 with the address 10.9.0.1, and answers there for office.local.
-func answerAsOffice(t *testing.T) {
+// The responder shares its port only if listenOn is the group's address.
+func answerAsOffice(t *testing.T, listenOn string) {
 	t.Helper()
 	ip := exec.Command(testkit.NeedTool(t, "ip", "iproute2"), "-batch", "-")
 	ip.Stdin = strings.NewReader("link set lo up\nlink add eth0 type veth peer name far\naddr add 10.9.0.1/24 dev eth0\nlink set far up\nlink set eth0 up\n")
@@ -32,7 +33,7 @@ func answerAsOffice(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	socket, err := net.ListenPacket("udp4", mdns.DefaultAddressIPv4)
+	socket, err := net.ListenPacket("udp4", listenOn)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -58,7 +59,7 @@ func TestNameDotLocalWorksInJoinViaAndBridge(t *testing.T) {
 	if !testkit.Isolate(t) {
 		return
 	}
-	answerAsOffice(t)
+	answerAsOffice(t, mdns.DefaultAddressIPv4)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	office := startWithoutMulticast(t, node.Config{Name: "office"})
@@ -97,4 +98,36 @@ func TestNameDotLocalWorksInJoinViaAndBridge(t *testing.T) {
 	if addrs, err := lookup.Host(ctx, "office.local", []string{"lo"}); err == nil {
 		t.Errorf("a lookup on lo alone has found %v", addrs)
 	}
+}
+
+func wantOfficeResolves(t *testing.T) {
+	t.Helper()
+	// The name server is unreachable in this namespace, so only multicast DNS can answer.
+	addrs, err := lookup.Host(t.Context(), "office.local", nil)
+	if err != nil || addrs[0].String() != "10.9.0.1" {
+		t.Fatalf("office.local is %v: %v", addrs, err)
+	}
+}
+
+func TestNameDotLocalResolvesBehindAFirewallThatAllowsMDNS(t *testing.T) {
+	if !testkit.Isolate(t) {
+		return
+	}
+	answerAsOffice(t, mdns.DefaultAddressIPv4)
+	// As with ufw and firewalld, only the packets of mDNS that are addressed to its group come in.
+	nft := exec.Command(testkit.NeedTool(t, "nft", "nftables"), `add table ip fw
+		add chain ip fw in { type filter hook input priority 0; }
+		add rule ip fw in udp sport 5353 ip daddr != 224.0.0.251 drop`)
+	if out, err := nft.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	wantOfficeResolves(t)
+}
+
+func TestNameDotLocalResolvesIfAProgramKeepsPort5353ToItself(t *testing.T) {
+	if !testkit.Isolate(t) {
+		return
+	}
+	answerAsOffice(t, ":5353")
+	wantOfficeResolves(t)
 }

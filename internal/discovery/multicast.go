@@ -27,6 +27,8 @@ import (
 	"time"
 
 	"golang.org/x/net/ipv4"
+
+	"hearsay/internal/discovery/groupsocket"
 )
 
 // DefaultGroup is where peers meet: a group of the organisation-local scope (RFC 2365 section 6.2) and
@@ -188,7 +190,7 @@ func (m *Multicast) openSockets() error {
 	}
 	c, err := shared.ListenPacket(context.Background(), network, fmt.Sprintf(":%d", m.group.Port()))
 	if err != nil && !v6 {
-		if bound, groupErr := bindGroup(m.group); groupErr == nil {
+		if bound, groupErr := groupsocket.Bind(m.group); groupErr == nil {
 			c = bound
 			err = nil
 		}

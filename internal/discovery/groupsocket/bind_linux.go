@@ -1,4 +1,4 @@
-package discovery
+package groupsocket
 
 import (
 	"net"
@@ -7,13 +7,13 @@ import (
 	"syscall"
 )
 
-// bindGroup binds a socket with SO_REUSEADDR to the address of an IPv4 multicast group. It uses system calls because package
+// Bind binds a socket with SO_REUSEADDR to the address of an IPv4 multicast group. It uses system calls because package
 // net would bind to the wildcard address instead.
 //
-// The default port is in Linux's ephemeral range. So a DNS query may hold the port briefly, or Docker's resolver may hold it
+// The peers' default port is in Linux's ephemeral range. So a DNS query may hold the port briefly, or Docker's resolver may hold it
 // for a container's lifetime. Such a socket is bound to one local address. It conflicts with the wildcard address, but not with
 // the group's address.
-func bindGroup(group netip.AddrPort) (net.PacketConn, error) {
+func Bind(group netip.AddrPort) (net.PacketConn, error) {
 	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_DGRAM|syscall.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return nil, os.NewSyscallError("socket", err)
