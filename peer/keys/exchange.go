@@ -8,9 +8,9 @@ import (
 	"net"
 )
 
-// checkKeyExchange returns an error if this process cannot start a TLS handshake. GODEBUG can disable ML-KEM, the only key
-// exchange that keyed peers use. Every link would then fail as if the keys were different. There is no fallback, because it
-// would silently weaken the mesh's security.
+// checkKeyExchange returns an error if this process cannot start a TLS handshake. In Go 1.26, GODEBUG can disable ML-KEM, the
+// only key exchange that keyed peers use. Every link would then fail as if the keys were different. There is no fallback,
+// because it would silently weaken the mesh's security.
 func (r *Ring) checkKeyExchange() error {
 	near, far := net.Pipe()
 	_ = far.Close() // closing a pipe never fails

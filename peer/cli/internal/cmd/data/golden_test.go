@@ -53,5 +53,10 @@ func hasFields(got, want json.RawMessage) bool {
 		}
 		return true
 	}
+	// For a byte that is not UTF-8, Go 1.26 writes an escape, and Go 1.27 writes U+FFFD itself.
+	var gotText, wantText *string
+	if json.Unmarshal(got, &gotText) == nil && json.Unmarshal(want, &wantText) == nil && gotText != nil && wantText != nil {
+		return *gotText == *wantText
+	}
 	return bytes.Equal(got, want)
 }
