@@ -23,10 +23,13 @@ const (
 	offlineLabel = "hearsay.offline"
 )
 
-// chooseReaper turns the reaper of Testcontainers off if its image cannot be had, unless the user has decided.
-func chooseReaper(docker *client.Client, settings *properties.Properties) error {
+// chooseReaper turns the reaper of Testcontainers off if it cannot work, unless the user has decided.
+func chooseReaper(docker *client.Client, settings *properties.Properties, selinux bool) error {
 	if os.Getenv(reaperVariable) != "" || settings.GetString("ryuk.disabled", "") != "" {
 		return nil
+	}
+	if selinux {
+		return disableReaper("the engine uses SELinux, which may deny the reaper its socket")
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), reaperWithin)
 	defer cancel()
@@ -36,7 +39,11 @@ func chooseReaper(docker *client.Client, settings *properties.Properties) error 
 	if err == nil {
 		return nil
 	}
-	fmt.Fprintf(os.Stderr, "integration: the reaper of Testcontainers is off, so the next run removes what a killed run leaves: %s: %v\n", image, err)
+	return disableReaper(fmt.Sprintf("%s: %v", image, err))
+}
+
+func disableReaper(why string) error {
+	fmt.Fprintln(os.Stderr, "integration: the reaper of Testcontainers is off, so the next run removes what a killed run leaves:", why)
 	return os.Setenv(reaperVariable, "true")
 }
 

@@ -78,7 +78,7 @@ func (e *Engine) prepare() error {
 	return errors.Join(
 		os.Setenv(dockerhost.OverrideVariable, e.Host),
 		os.Setenv(socketVariable, e.Socket),
-		chooseReaper(e.Client, settings),
+		chooseReaper(e.Client, settings, slices.Contains(info.Info.SecurityOptions, "name=selinux")),
 		joinSession(e.Client),
 	)
 }

@@ -27,6 +27,7 @@ type mockEngine struct {
 	hasReaper bool
 	offline   bool // It has an image of .ci/offline/build.
 	pullFails bool
+	selinux   bool
 	sessions  []string // It has a container and a network for each of these, whose IDs are the session's.
 
 	mu      sync.Mutex
@@ -48,6 +49,8 @@ func (m *mockEngine) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	answer := "{}"
 	switch {
+	case path == "/info" && m.selinux:
+		answer = fmt.Sprintf(`{"Name": %q, "SecurityOptions": ["name=seccomp,profile=builtin", "name=selinux"]}`, m.name)
 	case path == "/info":
 		answer = fmt.Sprintf(`{"Name": %q}`, m.name)
 	case path == "/images/json" && m.offline:
@@ -150,18 +153,20 @@ func TestAMissingEngineDiffersFromAnUnusableOne(t *testing.T) {
 	require.NotErrorIs(t, err, ErrNoEngine)
 }
 
-func TestTheReaperIsOnUnlessItsImageCannotBeHad(t *testing.T) {
+func TestTheReaperIsOnUnlessItCannotWork(t *testing.T) {
 	pulled := []string{"POST /images/create"}
 	for name, test := range map[string]struct {
 		engine         *mockEngine
 		user, disabled string
 		changes        []string
 	}{
-		"present":        {engine: &mockEngine{hasReaper: true, offline: true}},
-		"pulled":         {engine: &mockEngine{}, changes: pulled},
-		"pull fails":     {engine: &mockEngine{pullFails: true}, changes: pulled, disabled: "true"},
-		"closed network": {engine: &mockEngine{offline: true}, disabled: "true"},
-		"user's choice":  {engine: &mockEngine{offline: true}, user: "false", disabled: "false"},
+		"present":         {engine: &mockEngine{hasReaper: true, offline: true}},
+		"pulled":          {engine: &mockEngine{}, changes: pulled},
+		"pull fails":      {engine: &mockEngine{pullFails: true}, changes: pulled, disabled: "true"},
+		"closed network":  {engine: &mockEngine{offline: true}, disabled: "true"},
+		"SELinux":         {engine: &mockEngine{selinux: true}, disabled: "true"},
+		"despite SELinux": {engine: &mockEngine{selinux: true}, user: "false", disabled: "false"},
+		"user's choice":   {engine: &mockEngine{offline: true}, user: "false", disabled: "false"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			test.engine.serve(t)
