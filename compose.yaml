@@ -140,6 +140,7 @@ services:
       <<: *no-proxy
       GOMEMLIMIT: 320MiB
       LAB_PORT: ${LAB_PORT:-7700}   # the same inside, so that the lab's log says the page's address
+      LAB_GATEWAY: ${LAB_GATEWAY:-}   # only for an engine that forwards the port from an address that the lab refuses
       LAB_JAEGER: http://127.0.0.1:${JAEGER_PORT:-16686}   # as a browser on this machine calls it
       LAB_FAULTS_TO: http://otel-collector:4317
       LAB_HELLO: ${LAB_HELLO:-true}   # one message, hidden from readers, so that Jaeger has a message's trace

@@ -26,12 +26,13 @@ import (
 )
 
 type upCmd struct {
-	Peers  int        `default:"6" help:"How many peers to start."`
-	Engine string     `enum:"local,docker,sim,compose" default:"local" help:"How the peers run, one of ${enum}: as processes on this machine, as containers, in the simulator, or as other containers of the lab's own compose project."`
-	Name   string     `help:"The lab's name, to select it if several are running. Default: its port." placeholder:"NAME"`
-	Port   int        `help:"The port of the lab's web page on 127.0.0.1. Default: ${port}, or the next free port." placeholder:"PORT" env:"LAB_PORT"`
-	Listen netip.Addr `help:"The IP address that the lab listens on. Use 0.0.0.0 in a container that publishes the port. The lab still accepts requests only from this machine. Default: ${default}." default:"127.0.0.1" placeholder:"ADDR" env:"LAB_LISTEN"`
-	OTLP   string     `name:"otlp" help:"The address on which the lab receives traces, by OTLP over gRPC or HTTP. Default: a free port of 127.0.0.1." placeholder:"ADDR:PORT" env:"LAB_OTLP"`
+	Peers   int        `default:"6" help:"How many peers to start."`
+	Engine  string     `enum:"local,docker,sim,compose" default:"local" help:"How the peers run, one of ${enum}: as processes on this machine, as containers, in the simulator, or as other containers of the lab's own compose project."`
+	Name    string     `help:"The lab's name, to select it if several are running. Default: its port." placeholder:"NAME"`
+	Port    int        `help:"The port of the lab's web page on 127.0.0.1. Default: ${port}, or the next free port." placeholder:"PORT" env:"LAB_PORT"`
+	Listen  netip.Addr `help:"The IP address that the lab listens on. Use 0.0.0.0 in a container that publishes the port. The lab still accepts requests only from this machine. Default: ${default}." default:"127.0.0.1" placeholder:"ADDR" env:"LAB_LISTEN"`
+	Gateway netip.Addr `help:"With --listen 0.0.0.0: also accept requests from this address. Set it if your container engine forwards the published port from an address that the lab refuses." placeholder:"ADDR" env:"LAB_GATEWAY"`
+	OTLP    string     `name:"otlp" help:"The address on which the lab receives traces, by OTLP over gRPC or HTTP. Default: a free port of 127.0.0.1." placeholder:"ADDR:PORT" env:"LAB_OTLP"`
 	nodeFlags
 	Workload string `help:"With --node: the workload to run against the nodes: echo, unique-ids, broadcast, g-counter, pn-counter, g-set, kafka, txn-rw-register or lin-kv. Default: broadcast." placeholder:"NAME"`
 	openFlag
@@ -121,7 +122,7 @@ func (c *upCmd) start(ctx context.Context, con *console) (_ *lab, err error) {
 		}
 	}
 	l.server, err = control.New(control.Config{
-		Fleet: l.Fleet, Watch: l.Watch, Name: c.Name, Listen: c.Listen, Port: c.Port,
+		Fleet: l.Fleet, Watch: l.Watch, Name: c.Name, Listen: c.Listen, Gateway: c.Gateway, Port: c.Port,
 		Private: c.isPrivate(l), Jaeger: c.Jaeger, TracePage: l.traces.URL(), Said: con.said,
 	})
 	if err != nil {

@@ -49,6 +49,8 @@ type Config struct {
 	Name string
 	// Listen is 127.0.0.1 by default, or 0.0.0.0 in a container that publishes the port: then only the container's machine is served.
 	Listen netip.Addr
+	// Gateway is a further address from which the container's published port arrives. It may be unset.
+	Gateway netip.Addr
 	// Port is where it is served. Zero means DefaultPort, or the next that is free.
 	Port int
 	// Private keeps other users of this machine out. Without it they can watch, and not do anything.
@@ -73,6 +75,8 @@ type Server struct {
 	http  http.Server
 	note  func()
 	gates func() []netip.Addr // other addresses of this machine
+
+	podman podmanMachine
 
 	ctx    context.Context // of what goes on after its request has been answered
 	cancel context.CancelFunc

@@ -3,6 +3,7 @@ package control
 import (
 	"crypto/subtle"
 	"errors"
+	"fmt"
 	"mime"
 	"net"
 	"net/http"
@@ -45,8 +46,10 @@ func (s *Server) guard(next http.Handler) http.Handler {
 // allows says why a request is not allowed, or returns nil. A name that was made to point at this machine shows in the Host (DNS
 // rebinding). Any other program lacks the token, which only our page and this user can read.
 func (s *Server) allows(r *http.Request) error {
-	if !s.serves(r.RemoteAddr) && !fromOwnAddress(r) {
-		return forbidden("the lab accepts requests only from the machine that it runs on")
+	if !s.serves(r) && !fromOwnAddress(r) {
+		return forbidden(fmt.Sprintf("the lab accepts requests only from the machine that it runs on, and this one came from %[1]s: "+
+			"open the lab's port on 127.0.0.1 of that machine; if you did, its container engine forwards the port from this address, "+
+			"so put LAB_GATEWAY=%[1]s into .env and run `docker compose up -d lab`", remoteAddr(r)))
 	}
 	if !loopbackHost(r.Host) {
 		return forbidden("the lab is served on loopback: call it as localhost or 127.0.0.1")
@@ -121,14 +124,24 @@ func fromOwnAddress(r *http.Request) bool {
 	return ok && here.Addr().Unmap() == there.Addr().Unmap()
 }
 
-// serves reports whether a connection comes from this machine. To a container, that is its default gateway.
-func (s *Server) serves(remote string) bool {
+// serves reports whether a connection comes from this machine. To a container, that is its default gateway, or the
+// forwarder of the virtual machine that the container runs in.
+func (s *Server) serves(r *http.Request) bool {
 	if s.cfg.Listen.IsLoopback() {
 		return true // the kernel sees to it
 	}
-	from, err := netip.ParseAddrPort(remote)
-	addr := from.Addr().Unmap()
-	return err == nil && (addr.IsLoopback() || slices.Contains(s.gates(), addr))
+	addr := remoteAddr(r)
+	if !addr.IsValid() {
+		return false
+	}
+	isGateway := addr == s.cfg.Gateway.Unmap() || slices.Contains(s.gates(), addr)
+	return addr.IsLoopback() || isGateway || s.podman.isHost(r.Context(), addr)
+}
+
+// remoteAddr returns the caller's IP address, or the zero value if it has none.
+func remoteAddr(r *http.Request) netip.Addr {
+	from, _ := netip.ParseAddrPort(r.RemoteAddr)
+	return from.Addr().Unmap()
 }
 
 // loopbackHost reports whether a Host names this machine, and nothing else.
