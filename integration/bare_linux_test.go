@@ -57,6 +57,8 @@ var closingBlock = regexp.MustCompile(`The mesh is ready\.
 .*Kill a peer: +(docker kill \S+-(peer-\d))
 .*This lab only watches.*
 .*echo LAB_SOCKET=.*
+.*In PowerShell:
+.*Add-Content \.env LAB_SOCKET=.*
 `)
 
 func followBareCommand(t *testing.T, r *pageRun, within time.Duration) {
@@ -65,7 +67,7 @@ func followBareCommand(t *testing.T, r *pageRun, within time.Duration) {
 		if up.Ended() {
 			t.Fatalf("the command has ended:\n%s", up.Output())
 		}
-		return up.Printed("--wait lab")
+		return up.Printed("; docker compose up -d --wait lab")
 	})
 	block := closingBlock.FindStringSubmatch(up.Output())
 	if block == nil {
@@ -78,7 +80,7 @@ func followBareCommand(t *testing.T, r *pageRun, within time.Duration) {
 	r.follow(t, message, nil)
 	awaitTitle(t, j, message, `send "hello from the lab"`, 6)
 	must(t, "search for a message", traceWith(j, []string{publishSpan, processSpan}))
-	for text, want := range map[string]int{"has no key": 1, "LAB_SOCKET": 1, "is open": 0, "hello from the lab": 0, "variable is not set": 0} {
+	for text, want := range map[string]int{"has no key": 1, "echo LAB_SOCKET": 1, "is open": 0, "hello from the lab": 0, "variable is not set": 0} {
 		if n := strings.Count(up.Output(), text); n != want {
 			t.Errorf("the log has %q %d times, want %d", text, n, want)
 		}

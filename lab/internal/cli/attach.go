@@ -37,8 +37,10 @@ type composeFlags struct {
 
 // giveSocket is how a lab in compose is given what it lacks.
 const (
-	giveSocket    = "to break things, give it the Docker socket: " + socketCommand
+	giveSocket    = "to break things, give it the Docker socket: " + socketCommand + " (in PowerShell: " + socketPowerShell + ")"
 	socketCommand = "echo LAB_SOCKET=/var/run/docker.sock >> .env && docker compose up -d --wait lab"
+	// Windows PowerShell 5.1 has no &&, and its >> writes UTF-16, which Compose cannot read.
+	socketPowerShell = "Add-Content .env LAB_SOCKET=/var/run/docker.sock; docker compose up -d --wait lab"
 )
 
 // peersAt is where the peers' APIs are in a compose project: --peers-at's default.

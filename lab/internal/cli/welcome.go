@@ -141,7 +141,7 @@ func (c *upCmd) firstSteps(ctx context.Context, l *lab, page, formed string) str
 	}
 	if c.offersSocket(l) {
 		lines = append(lines, "This lab only watches. To break things from its page, give it the "+
-			"Docker socket:", "  "+socketCommand)
+			"Docker socket:", "  "+socketCommand, "In PowerShell:", "  "+socketPowerShell)
 	}
 	return strings.Join(lines, "\n")
 }

@@ -16,10 +16,10 @@ var ErrNotGiven = errors.New("no Docker engine was given to this container")
 
 // Inside is Attach for the compose project of the container that this process runs in. Its peers may come later.
 func Inside(ctx context.Context, cfg Config) (*Fleet, error) {
-	if !given() {
-		return nil, ErrNotGiven
+	err := checkEngine()
+	if err != nil {
+		return nil, err
 	}
-	var err error
 	if cfg.Project, err = ownProject(ctx); err != nil {
 		return nil, err
 	}
@@ -27,14 +27,34 @@ func Inside(ctx context.Context, cfg Config) (*Fleet, error) {
 	return Attach(ctx, cfg)
 }
 
-// given reports whether there is a Docker socket, or DOCKER_HOST names an engine. Compose mounts /dev/null if it gives none.
-func given() bool {
+// checkEngine returns an error unless there is a Docker socket, or DOCKER_HOST names an engine.
+func checkEngine() error {
 	if os.Getenv(client.EnvOverrideHost) != "" {
-		return true
+		return nil
 	}
 	path, ok := strings.CutPrefix(client.DefaultDockerHost, "unix://")
+	if !ok {
+		return ErrNotGiven
+	}
+	return checkSocket(path)
+}
+
+// checkSocket says what is mounted at path, unless it is a socket. Compose mounts /dev/null if
+// LAB_SOCKET is not set. If it names a path that does not exist, the engine mounts a new folder.
+func checkSocket(path string) error {
 	info, err := os.Stat(path)
-	return ok && err == nil && info.Mode()&os.ModeSocket != 0
+	found := "a file"
+	switch {
+	case err != nil || info.Mode()&os.ModeDevice != 0:
+		return ErrNotGiven
+	case info.Mode()&os.ModeSocket != 0:
+		return nil
+	case info.IsDir():
+		found = "a folder, which the engine creates if the path does not exist"
+	}
+	return fmt.Errorf("it has no Docker socket, because LAB_SOCKET names %s; set it to the path that "+
+		"`docker context inspect` shows after unix://, which for rootless Docker is $XDG_RUNTIME_DIR/docker.sock, "+
+		"and run `docker compose up -d --wait lab`", found)
 }
 
 // ownProject is the compose project of this container. Its host name is the container's ID by default.

@@ -52,8 +52,10 @@ func TestALabThatOnlyWatches(t *testing.T) {
 
 func TestWithoutTheSocketAClickOffersACommand(t *testing.T) {
 	const giveSocket = "echo LAB_SOCKET=/var/run/docker.sock >> .env && docker compose up -d --wait lab"
+	const inPowerShell = "Add-Content .env LAB_SOCKET=/var/run/docker.sock; docker compose up -d --wait lab"
 	w, f := simulated(t)
-	l := serve(t, 6, control.Config{Fleet: watcher{f, why + ": " + giveSocket}, Watch: w, Name: "test"}, "")
+	reason := why + ": " + giveSocket + " (in PowerShell: " + inPowerShell + ")"
+	l := serve(t, 6, control.Config{Fleet: watcher{f, reason}, Watch: w, Name: "test"}, "")
 	l.greet(6)
 	w.Welcome(func(welcome *watch.Welcome) { welcome.KillPrefix = "docker kill shop-peer-" })
 	p := l.open(desk)
@@ -82,6 +84,7 @@ func TestWithoutTheSocketAClickOffersACommand(t *testing.T) {
 	p.click("#socket-open")
 	p.shows("#socket[open]", "root access")
 	copies("#socket-command-copy", giveSocket)
+	copies("#socket-powershell-copy", inPowerShell)
 	p.press(kb.Escape)
 
 	// Outside of a secure context, a browser has no clipboard.

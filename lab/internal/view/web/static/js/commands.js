@@ -4,15 +4,15 @@ import { $dialog } from "./controls.js";
 import { $, set } from "./dom.js";
 import { plain } from "./text.js";
 
-// The end of the lab's reason, if a command would give it the Docker socket.
-const socketCommand = /echo LAB_SOCKET=.*$/;
+// The end of the lab's reason, if a command would give it the Docker socket. It has a form for each shell.
+const socketCommand = /(echo LAB_SOCKET=.*) \(in PowerShell: (.*)\)$/;
 
 export class Commands {
   constructor(lab, store) {
     this.lab = lab;
     this.store = store;
     $("socket-open").addEventListener("click", () => $dialog("socket").showModal());
-    for (const name of ["command", "socket-command"]) {
+    for (const name of ["command", "socket-command", "socket-powershell"]) {
       $(name + "-copy").addEventListener("click", () => copy($(name), $(name + "-copy")));
     }
   }
@@ -20,8 +20,9 @@ export class Commands {
   /** show offers the command for the chosen peers, and says why the page has no buttons for them. */
   show(chosen) {
     const why = this.lab.info?.why ?? "";
-    const socket = why.match(socketCommand)?.[0] ?? "";
+    const [, socket = "", powerShell = ""] = why.match(socketCommand) ?? [];
     set($("socket-command"), plain(socket));
+    set($("socket-powershell"), plain(powerShell));
     $("socket-open").hidden = !socket;
     set($("only"), plain(why));
     $("only").hidden = !why || Boolean(socket);
