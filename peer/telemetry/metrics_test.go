@@ -38,7 +38,7 @@ func busy(context.Context) (node.Status, error) {
 			Published: 10, Delivered: 20, Duplicates: 5, Relayed: 30, Lost: 1, Grafts: 1, Prunes: 2, Missing: 6, Unread: 8,
 			State: node.LogLoading, Awaited: 11,
 			Dropped: map[string]uint64{"old": 4, "hold-full": 2}, Retained: 30, RetainedBytes: 3000,
-			OldestMS: 40_000, RetainMS: 600_000, ExpectedRetainMS: 50_000,
+			OldestMS: 40_000, RetainMS: 86_400_000, LeastRetainMS: 600_000, ExpectedRetainMS: 50_000,
 			Delays: journal.Delays{Counts: [12]uint64{1: 19, 11: 1}, Sum: 20 * time.Minute},
 		},
 		SlowMachine: "panel",

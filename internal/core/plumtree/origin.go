@@ -132,8 +132,8 @@ func (o *origin) lastPublished() instant {
 }
 
 // drawLeast chooses an origin that has no reserved entry, at a peer without a disk.
-// It draws a few origins at random, and returns the one with the
-// fewest messages. In a tie it returns the one whose last message is oldest. It avoids this peer's own earlier origins if it
+// It draws a few origins at random, and returns the one with the fewest messages, among the long
+// silent ones if it has drawn any. In a tie it returns the one whose last message is oldest. It avoids this peer's own earlier origins if it
 // can.
 func (t *Tree) drawLeast() (least *origin) {
 	sparesMachines := t.sparesMachines()
@@ -156,7 +156,13 @@ func (t *Tree) drawLeast() (least *origin) {
 func (t *Tree) mattersLess(o, other *origin) bool {
 	messages, published := t.atStake(o)
 	otherMessages, otherPublished := t.atStake(other)
+	// With a long retention, old origins fill the table. A new origin has few messages, and must
+	// not be evicted in their place.
+	isStale := messages == 0 || t.now-published > journal.BriefRetain
+	otherIsStale := otherMessages == 0 || t.now-otherPublished > journal.BriefRetain
 	switch {
+	case isStale != otherIsStale:
+		return isStale
 	case messages != otherMessages:
 		return messages < otherMessages
 	case published != otherPublished:

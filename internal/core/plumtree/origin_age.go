@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/wire"
 )
 
@@ -27,11 +28,12 @@ type datedOffer struct {
 	published instant
 }
 
-// sendHighWaterMarks announces our high-water marks on l. In a mesh with disks, a long list is sent
-// with dates, and begins with the newest origins. The neighbor protects the first origins that a
-// link names from eviction, and the newest deserve that most.
+// sendHighWaterMarks announces our high-water marks on l. In a mesh with disks, or with a long
+// retention, a long list is sent with dates, and begins with the newest origins. The neighbor
+// protects the first origins that a link names from eviction, and the newest deserve that most.
 func (s *shared) sendHighWaterMarks(l *link, marks []wire.Mark) {
-	if len(marks) <= marksPerDate || !s.policy().holesMayFill {
+	mayBeOld := s.policy().holesMayFill || s.cfg.Retain > journal.BriefRetain
+	if len(marks) <= marksPerDate || !mayBeOld {
 		s.sendMarks(l, wire.AppendIHave, marks)
 		return
 	}

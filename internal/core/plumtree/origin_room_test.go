@@ -59,3 +59,48 @@ func TestAnOfferedOriginOutranksOnlyAnOlderSingleMessage(t *testing.T) {
 		}
 	}
 }
+
+// Each old sender has more messages than a new one, and a retention of a day keeps the old ones.
+func TestOldOriginsDoNotCrowdOutNewOnesInMemory(t *testing.T) {
+	tree := New(Config{Self: letter('a'), Started: agedNow, Retain: 24 * time.Hour, RetainBytes: 8 << 20}, rand.New(rand.NewPCG(1, 1)))
+	tree.ScaleOrigins(agedScale)
+	old := tree.room
+	for i := range old {
+		addNow(tree, oneShot(i))
+		tree.byName[oneShot(i)].taken = 2
+	}
+	tree.Advance(agedNow.Add(tree.now + time.Hour))
+	for i := range old / 2 {
+		addNow(tree, oneShot(old+i))
+	}
+	for i := range old / 2 {
+		if tree.byName[oneShot(old+i)] == nil {
+			t.Fatalf("the table lacks new sender %d", i)
+		}
+	}
+}
+
+func TestABrokersOldOriginsDoNotCrowdOutThoseOfAPlainNeighbor(t *testing.T) {
+	start := func(self byte, retain time.Duration) *Tree {
+		cfg := Config{Self: letter(self), Name: "peer", Started: agedNow.Add(-2 * time.Hour), Retain: retain, RetainBytes: 8 << 20}
+		tree := New(cfg, rand.New(rand.NewPCG(1, 1)))
+		tree.ScaleOrigins(agedScale)
+		return tree
+	}
+	broker := start('a', 24*time.Hour)
+	for i := range broker.room {
+		addNow(broker, oneShot(1e6+i))
+	}
+	const recent = 100
+	plain := start('b', journal.BriefRetain)
+	plain.Advance(agedNow.Add(-recent * time.Second))
+	for i := range recent {
+		addNow(plain, oneShot(i))
+	}
+	offerAll(t, broker, plain, true)
+	for i := range recent {
+		if plain.byName[oneShot(i)] == nil {
+			t.Fatalf("the table lacks recent sender %d", i)
+		}
+	}
+}

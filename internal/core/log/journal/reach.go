@@ -8,6 +8,19 @@ type Reach struct {
 	Expected time.Duration // how long a new message will stay: the retention time, or less if traffic fills the log sooner
 }
 
+// BriefRetain is the default retention time of a peer that has no data folder and is no broker.
+const BriefRetain = 10 * time.Minute
+
+// AfterRestart returns how much of reach, a time for which the log holds messages, a stored position
+// can rely on after this peer has failed. A log without a folder then has only what its neighbors
+// have kept, and they may keep messages only for BriefRetain.
+func (g *Log) AfterRestart(reach time.Duration) time.Duration {
+	if g.Saves() {
+		return reach
+	}
+	return min(reach, BriefRetain)
+}
+
 // reach implements [Log.Reach].
 func (s *store) reach(present, retain time.Duration, memoryLimit int) Reach {
 	oldest := min(present, s.memory.oldest())

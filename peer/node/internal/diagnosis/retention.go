@@ -9,7 +9,7 @@ import (
 
 const (
 	// RetentionShort is the cause code of the warning that the size limit RetainBytes, or the
-	// limit on publishers, evicts messages before they reach the age Retain.
+	// limit on publishers, evicts messages before they reach the age LeastRetain.
 	RetentionShort = "retention-short"
 	// retentionLooks sets how often watchRetention checks the log: once whenever RetainBytes/retentionLooks bytes have been added.
 	retentionLooks = 64
@@ -47,9 +47,9 @@ func (m *Monitor) watchRetention(now time.Time) {
 	}
 }
 
-// RetentionWarning returns a warning and true if expected, the effective retention time, is shorter than the configured Retain.
+// RetentionWarning returns a warning and true if expected, the effective retention time, is shorter than LeastRetain.
 func (m *Monitor) RetentionWarning(now time.Time, expected time.Duration) (w Warning, short bool) {
-	if expected >= m.cfg.Retain || m.cfg.SendOnly || m.cfg.ShortLived {
+	if expected >= m.cfg.LeastRetain || m.cfg.SendOnly || m.cfg.ShortLived {
 		// SendOnly and ShortLived peers store no messages for others, so they need no warning.
 		return w, false
 	}

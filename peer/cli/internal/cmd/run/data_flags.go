@@ -12,8 +12,7 @@ import (
 )
 
 // AfterApply is a Kong hook that runs after the flags are parsed. It treats `--data none` as no
-// data folder. It also sets the default of --retain, which depends on whether there is a data
-// folder.
+// data folder. It also notes whether --retain is set, because the node chooses its default.
 func (c *Cmd) AfterApply(k *kong.Context) error {
 	c.hasLogLevel = hasLogLevel(k)
 	if settings.NoData(c.Data) {
@@ -21,12 +20,8 @@ func (c *Cmd) AfterApply(k *kong.Context) error {
 	}
 	for _, flag := range k.Flags() {
 		if flag.Name == "retain" && flag.Set {
-			return nil
+			c.hasRetain = true
 		}
-	}
-	c.Retain = node.DefaultRetain
-	if c.Data != "" {
-		c.Retain = node.DefaultRetainWithData
 	}
 	return nil
 }

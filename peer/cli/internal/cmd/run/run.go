@@ -49,7 +49,7 @@ type Cmd struct {
 	HTTP        string            `name:"http" default:"127.0.0.1:0" help:"TCP address of the HTTP API. The value none serves the API only on the Unix socket. Default: ${default}, which selects a free port and logs it." placeholder:"ADDR"`
 	AllowHost   api.Hosts         `help:"Additional host names under which clients may call the HTTP API, for example through a proxy. Include the port if the URL of your web page has one." placeholder:"NAME"`
 	Metrics     string            `default:"none" help:"An additional address that serves only /metrics, /healthz and /readyz, for Prometheus and health probes. It requires no key. Default: ${default}." placeholder:"ADDR"`
-	Retain      time.Duration     `help:"How long messages stay in the log: 1s to 24h, or to 90d with --data. Default: 10m, or 7d with --data." placeholder:"DURATION"`
+	Retain      time.Duration     `help:"How long messages stay in the log: 1s to 24h, or to 90d with --data. Default: 7d with --data, otherwise 24h with --mqtt, otherwise 10m." placeholder:"DURATION"`
 	RetainBytes *cmdflag.ByteSize `help:"Maximum size of the message log, at least 1MiB. Default: 64MiB. With --data, the default is a tenth of the file system's size, but between 64MiB and 1GiB." placeholder:"SIZE"`
 	ValueBytes  *cmdflag.ByteSize `help:"How many bytes the kept values may take, at least 256KiB. Default: a quarter of --retain-bytes if that is given, otherwise 16MiB. With --data, the default is at least 64MiB." placeholder:"SIZE"`
 	Data        string            `help:"Folder in which messages are saved, so that they survive a restart or a power cut. A message is acknowledged once it is synced to disk. After a restart, the peer resumes printing messages where it stopped. {name} in the path is replaced by the peer's name. The value none turns saving off." placeholder:"DIR"`
@@ -70,7 +70,8 @@ type Cmd struct {
 	bridgeFlags
 
 	dataPattern string // Data, before the name was put in
-	hasLogLevel bool   // LogLevel is the user's choice, and not the default
+	hasRetain   bool
+	hasLogLevel bool // LogLevel is the user's choice, and not the default
 }
 
 // Run runs the peer until one of endSignals, or the end of its standard output.
@@ -266,11 +267,12 @@ func (c *Cmd) Config(ctx context.Context, version string) (node.Config, error) {
 		ValueBytes:      int(min(cmdflag.OrZero(c.ValueBytes), math.MaxInt/4)),
 		TransientTopics: c.TransientTopics, Release: version, HugePages: true, Copies: int(c.Copies), SyncEvery: c.SyncEvery,
 		ExpectOpen: c.ExpectOpen,
+		ServesMQTT: c.MQTTConfig() != nil && !c.Lab,
 		Roster:     !c.Lab,
 		Unlisted:   c.Lab, // a lab knows its peers
 	}
 	// The library takes zero for the default; here every value was meant.
-	for flag, bad := range map[string]bool{"links": c.Links == 0, "serve": c.Serve == 0, "retain": c.Retain == 0, "retain-bytes": cmdflag.IsBelowOne(c.RetainBytes), "value-bytes": cmdflag.IsBelowOne(c.ValueBytes), "sync-every": c.SyncEvery == 0} {
+	for flag, bad := range map[string]bool{"links": c.Links == 0, "serve": c.Serve == 0, "retain": c.hasRetain && c.Retain == 0, "retain-bytes": cmdflag.IsBelowOne(c.RetainBytes), "value-bytes": cmdflag.IsBelowOne(c.ValueBytes), "sync-every": c.SyncEvery == 0} {
 		if bad {
 			return cfg, cmdflag.Error(flag, errors.New("0 is not possible"))
 		}
