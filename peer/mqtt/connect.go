@@ -14,6 +14,7 @@ import (
 	"hearsay/internal/core/mqtt/roster"
 	"hearsay/internal/core/mqtt/sessions"
 	"hearsay/peer/mqtt/internal/convert"
+	"hearsay/peer/mqtt/internal/gate"
 	"hearsay/peer/mqtt/internal/refusal"
 	"hearsay/peer/mqtt/internal/transport"
 	"hearsay/peer/mqtt/internal/wait"
@@ -36,6 +37,7 @@ func (c *client) connect() error {
 	case err != nil && p.Type != packet.Connect:
 		return err
 	}
+	clock := c.server.gate.AcceptClock(&p) // A slow login must not count as time in transit.
 	connack := packet.Packet{Type: packet.Connack}
 	if err == nil {
 		err = c.takeLogin(&p)
@@ -45,7 +47,7 @@ func (c *client) connect() error {
 		// overtake this one. A wrong password delays the others only until it is checked.
 		leave := c.server.arrivals.add(c)
 		defer leave()
-		err = c.open(&p, &connack)
+		err = c.open(&p, &connack, clock)
 	}
 	if errors.Is(err, errAbandoned) {
 		return c.serveAbandoned(p.Login, &connack)
@@ -72,7 +74,7 @@ func (c *client) connect() error {
 
 // open validates CONNECT, takes over from any existing connection with the same client ID, and opens the session.
 // It returns errAbandoned if the client has given up.
-func (c *client) open(p, connack *packet.Packet) error {
+func (c *client) open(p, connack *packet.Packet, clock *gate.Clock) error {
 	s := c.server
 	if err := c.authenticate(p.Login); err != nil {
 		return err
@@ -93,7 +95,7 @@ func (c *client) open(p, connack *packet.Packet) error {
 	case <-c.ctx.Done():
 		return context.Cause(c.ctx)
 	}
-	if err := c.openFarEnd(p, connack); err != nil {
+	if err := c.openFarEnd(p, connack, clock); err != nil {
 		return err
 	}
 	if !p.Login.Clean || c.session.persistent {
@@ -141,6 +143,7 @@ func (c *client) open(p, connack *packet.Packet) error {
 	}
 	if c.outbound.farEnd != nil {
 		connack.Properties = append(connack.Properties, convert.UserProperty(convert.SessionProperty, strconv.FormatUint(c.session.siteSince, 10)))
+		connack.Properties = clock.AppendReading(connack.Properties)
 	}
 	if reader := c.outbound.farEnd.lineage(); reader != "" {
 		connack.Properties = append(connack.Properties, convert.UserProperty(convert.LineageProperty, reader))

@@ -46,7 +46,7 @@ type farEnd struct {
 }
 
 // openFarEnd sets up the client as the Bridge of another site, if its CONNECT names a site. It adds this site's name to CONNACK.
-func (c *client) openFarEnd(connect, connack *packet.Packet) error {
+func (c *client) openFarEnd(connect, connack *packet.Packet, clock *gate.Clock) error {
 	s := c.server
 	far := convert.UserText(connect.Properties, convert.SiteProperty)
 	if !gate.IsSiteName(far) {
@@ -62,7 +62,7 @@ func (c *client) openFarEnd(connect, connack *packet.Packet) error {
 	if slices.Contains(s.gate.Site.All(), far) {
 		return refusal.New(refusal.CauseUnsupported, packet.Unacceptable, gate.OwnSiteRefusal+": give it another address, or if a data folder was copied, delete the value %s at one site", gate.SiteTopics+far)
 	}
-	f := &farEnd{Route: gate.Route{Here: here, Far: far}}
+	f := &farEnd{Route: gate.Route{Here: here, Far: far, Clock: clock}}
 	for _, p := range connect.Properties {
 		if p.Key == convert.SiteProperty && len(f.names) <= gate.MaxAliases {
 			f.names = append(f.names, p.Text)
@@ -80,7 +80,7 @@ func (c *client) openFarEnd(connect, connack *packet.Packet) error {
 	connack.Properties = append(connack.Properties, convert.UserProperty(convert.SiteProperty, here), convert.UserProperty(convert.RepliesProperty, "1"))
 	c.outbound.window = min(int(connect.Properties.Number(packet.ReceiveMaximum, maxInFlight)), bridging.MaxWindow)
 	f.ingress = gate.Ingress{
-		Gate: s.gate, Bridge: c.user + "\x00" + c.id, Client: c.id, Out: &c.out, Counts: &s.crossings, PostOf: c.postOf,
+		Gate: s.gate, Bridge: c.user + "\x00" + c.id, Client: c.id, Out: &c.out, Counts: &s.crossings, PostOf: c.postOf, Clock: clock,
 		Refused: func(_ string, r *refusal.Error) { c.refused(r) },
 		Missed: func(loss bridging.Loss) {
 			c.server.gate.Core.CountLoss(gate.LossesOf(loss))

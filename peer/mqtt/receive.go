@@ -51,6 +51,9 @@ func (c *client) handle(p *packet.Packet) error {
 		return c.onUnsubscribe(p)
 	case packet.Pingreq:
 		c.answer(&packet.Packet{Type: packet.Pingresp}, nil)
+		if f := c.outbound.farEnd; f != nil {
+			f.Clock.AddNotice(&c.out)
+		}
 	case packet.Disconnect:
 		return c.onDisconnect(p)
 	default:

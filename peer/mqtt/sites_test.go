@@ -68,7 +68,7 @@ func TestAMessageCrossesWithItsOriginHeadersAndTrace(t *testing.T) {
 			if m.From() != want || first.From() != (node.From{}) || m.Key() != "" {
 				w.t.Errorf("it is from %+v with the key %q, want %+v", m.From(), m.Key(), want)
 			}
-			if !bytes.Equal(m.Text, post.Text) || !slices.Equal(m.Headers[:len(m.Headers)-1], headers) || m.TTL != time.Hour {
+			if !bytes.Equal(m.Text, post.Text) || !slices.Equal(m.Headers[:len(m.Headers)-1], headers) || m.TTL < time.Hour-3*oneWay || m.TTL > time.Hour-oneWay {
 				w.t.Errorf("got %+v", m)
 			}
 			if m.TraceID() != parent.Trace.String() {

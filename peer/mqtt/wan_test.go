@@ -26,11 +26,12 @@ const oneWay = 40 * time.Millisecond
 type wan struct {
 	t *testing.T
 
-	mu      sync.Mutex
-	ends    map[string]func() net.Conn // by address; one returns nil if nothing listens
-	down    bool                       // it carries nothing, and tells nobody
-	era     int                        // counts the cuts, each of which ends what was open
-	carried int                        // bytes
+	mu           sync.Mutex
+	ends         map[string]func() net.Conn // by address; one returns nil if nothing listens
+	down         bool                       // it carries nothing, and tells nobody
+	era          int                        // counts the cuts, each of which ends what was open
+	stalledUntil time.Time                  // Nothing arrives before this time, and nothing is lost.
+	carried      int                        // bytes
 }
 
 func withWAN(t *testing.T, test func(w *wan)) {
@@ -96,6 +97,13 @@ func (w *wan) setDown(down bool) {
 	}
 }
 
+// stall delays what the line carries from now on, until the time has passed.
+func (w *wan) stall(d time.Duration) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.stalledUntil = time.Now().Add(d)
+}
+
 func (w *wan) dial(ctx context.Context, _, addr string) (net.Conn, error) {
 	wait.Sleep(ctx, 2*oneWay)
 	w.mu.Lock()
@@ -129,6 +137,10 @@ func (w *wan) carry(from, to net.Conn, era int) {
 		defer context.AfterFunc(w.t.Context(), func() { _ = to.Close() })()
 		for p := range pieces {
 			time.Sleep(time.Until(p.due))
+			w.mu.Lock()
+			stall := time.Until(w.stalledUntil)
+			w.mu.Unlock()
+			time.Sleep(stall)
 			w.mu.Lock()
 			lost := w.era != era
 			w.carried += len(p.data)

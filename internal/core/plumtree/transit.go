@@ -3,6 +3,7 @@ package plumtree
 import (
 	"time"
 
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/planted"
 	"hearsay/internal/core/wire"
 )
@@ -16,10 +17,9 @@ import (
 // The offset from a CLOCK's arrival time is an upper bound, so errors make a message seem newer. A
 // message with a TTL must never seem too new, so it needs a lower bound instead.
 //
-// A frame that follows a PONG was sent after our PING. For example, we send a PING at 100, and a
-// CLOCK that shows 40 arrives behind the PONG at 103. The offset is then between 60 and 63. We keep
-// the highest lower bound, which never makes a message seem too new, however the clocks drift. To
-// keep that bound tight, a timed link (see Tree.Time) periodically gets a CLOCK after a PONG.
+// A frame that follows a PONG was sent after our PING, which gives a lower bound (see
+// timing.TightenOffset). To keep that bound tight, a timed link (see Tree.Time) periodically gets a
+// CLOCK after a PONG.
 //
 // The first bound is set before the first message. A second empty IHAVE acknowledges a link's
 // initial marks, as a PONG would, and a CLOCK follows it. An earlier CLOCK gives no bound, because
@@ -65,7 +65,7 @@ func newTransit(now instant) transit {
 func (l *link) onClock(shown time.Duration, at instant) {
 	x := &l.transit
 	offset := at - shown
-	x.offset = min(max(x.offset, x.sentAfter-shown), offset)
+	x.offset = timing.TightenOffset(x.offset, x.sentAfter, shown, at)
 	elapsed := max(shown-x.shown, 0)
 	gain := offset - l.in.offset
 	mayDriftFor := elapsed

@@ -51,6 +51,8 @@
 // 12. A reply returns over the connection that its request has crossed, whatever the routes and the ACL say. An end accepts
 // replies only to requests that it has sent (awaited.go).
 //
+// 13. Between two hearsay sites, time in the connection counts toward the TTL of a message (clock.go).
+//
 // # A trial
 //
 // In this example the far end always fails message 1. If message 1 passed in any round, the trial would end and its strikes

@@ -91,6 +91,7 @@ func (c *bridgeConnection) run(ctx context.Context) error {
 		ReceiveMaximum: int(offered.Number(packet.ReceiveMaximum, math.MaxUint16)),
 	}
 	c.out.Open(c.line.Conn, c.line.raw, new(transport.Traffic), func() { c.end(os.ErrDeadlineExceeded) })
+	c.line.Clock.AddNotice(&c.out) // The far end needs this reading before the first message.
 	c.line.reader.From = c
 	c.line.reader.Lenient = true
 	c.line.reader.Skips = true
@@ -173,6 +174,7 @@ func (c *bridgeConnection) ping() {
 	case c.pings <- time.Now():
 	default:
 	}
+	c.line.Clock.AddNotice(&c.out)
 	c.write(&packet.Packet{Type: packet.Pingreq})
 }
 

@@ -63,6 +63,7 @@ type dialer struct {
 	*bridgeSettings
 	maxPacket int
 	dial      func(ctx context.Context, network, addr string) (net.Conn, error)
+	now       func() time.Time // now reads the node's clock.
 
 	interfaces []string // the peer's interfaces, on which it asks for NAME.local
 
@@ -319,7 +320,11 @@ func (d *dialer) greet(l *dialedConn, password, here string, introduction packet
 		{ID: packet.ReceiveMaximum, Number: math.MaxUint16},
 		{ID: packet.MaximumPacketSize, Number: uint32(d.maxPacket)},
 	}}
-	connect.Properties = append(connect.Properties, introduction...)
+	var clock *gate.Clock
+	if introduction != nil {
+		clock = gate.NewClock(d.now)
+	}
+	connect.Properties = clock.AppendReading(append(connect.Properties, introduction...))
 	if len(d.in) > 0 {
 		connect.Properties = append(connect.Properties, packet.Property{ID: packet.SessionExpiry, Number: transport.MaxExpiry})
 	} else {
@@ -345,5 +350,8 @@ func (d *dialer) greet(l *dialedConn, password, here string, introduction packet
 		return errors.New("the far end acknowledges no messages, so they could be lost: let it offer QoS 1")
 	}
 	l.Route = gate.Route{Here: here, Far: convert.UserText(p.Properties, convert.SiteProperty)}
+	if l.Far != "" && clock.Take(p) {
+		l.Clock = clock
+	}
 	return nil
 }

@@ -2,6 +2,7 @@ package bridge
 
 import (
 	"testing"
+	"time"
 
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/peer/mqtt/internal/transport"
@@ -21,7 +22,7 @@ func (l *Line) ReadPacket(p *packet.Packet) error { return l.reader.Read(p) }
 func ConnectOnce(t *testing.T, cfg Config, dial transport.DialFunc) (*Line, error) {
 	settings, err := cfg.settings()
 	must(t, err)
-	d := dialer{bridgeSettings: settings, maxPacket: 1 << 20, dial: dial}
+	d := dialer{bridgeSettings: settings, maxPacket: 1 << 20, now: time.Now, dial: dial}
 	l, err := d.connect(t.Context(), "AAAAAAAA")
 	if err == nil {
 		t.Cleanup(func() { _ = l.raw.Close() })

@@ -42,6 +42,7 @@ func (c *bridgeConnection) openIngress(wg *sync.WaitGroup) {
 	}
 	c.ingress = gate.Ingress{
 		Gate: b.gate, Bridge: b.dialer.group, Client: b.dialer.ID, Out: &c.out, Counts: &b.report.Crossings, PostOf: convert.PostOf,
+		Clock:        c.line.Clock,
 		Missed:       func(loss bridging.Loss) { b.missIncoming(loss, remedy) },
 		SetAside:     c.setAsideIncoming,
 		Acknowledged: func() { b.report.obstacles.clear(unstored) },

@@ -68,7 +68,7 @@ func Start(n *node.Node, cfg Config, dial transport.DialFunc) (*Bridge, error) {
 		return nil, err
 	}
 	b := &Bridge{gate: gate.Open(n, cfg.Telemetry), log: cmp.Or(cfg.Log, slog.New(slog.DiscardHandler)).With("bridge", settings.group)}
-	b.dialer = dialer{bridgeSettings: settings, maxPacket: b.gate.MaxPacket, dial: transport.CountBytes(dial, &b.report.bytes)}
+	b.dialer = dialer{bridgeSettings: settings, maxPacket: b.gate.MaxPacket, now: b.gate.Core.Now, dial: transport.CountBytes(dial, &b.report.bytes)}
 	b.dialer.interfaces = b.gate.Core.Interfaces
 	b.report = bridgeReport{name: settings.group, log: b.log, state: bridgeStandby, sends: len(cfg.Out) > 0, receives: len(cfg.In) > 0}
 	b.rounds = bridging.NewRounds(settings.in.Filters())

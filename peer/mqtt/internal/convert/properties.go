@@ -18,8 +18,11 @@ const (
 	TraceProperty   = "hearsay-trace"   // The span that published the message at the previous site.
 	CurrentProperty = "hearsay-current" // Marks a retained message that is resent after connecting, and is not a new write.
 	EscapedProperty = "hearsay-header"  // A header that is not valid MQTT text, as URL-encoded KEY=VALUE.
+	ClockProperty   = "hearsay-clock"   // In CONNECT, CONNACK and notices: a reading of the sender's clock; see bridging.Clock.
+	ExpiresProperty = "hearsay-expires" // When a message expires, on that clock.
 
-	// NoticeTopic is the topic of a PUBLISH that only tells the other site how many messages were lost, in MissedProperty.
+	// NoticeTopic is the topic of a PUBLISH that only tells the other site how many messages were lost, in MissedProperty,
+	// or the time, in ClockProperty.
 	// The receiving site does not deliver it to subscribers.
 	NoticeTopic = OwnLevel + "/missed"
 )

@@ -27,6 +27,8 @@ const comparisonBatch = 256
 type Route struct {
 	Here string // the name of this site
 	Far  string // the name of the other site; empty if the far end is a foreign broker
+
+	Clock *Clock // Clock is nil unless the other end counts time in transit.
 }
 
 // WouldLoop reports whether forwarding m would create a loop, because m has already passed through this site or the destination site.
@@ -71,6 +73,9 @@ func (s *Gate) AppendCrossing(list packet.Properties, m *node.Message, r Route) 
 		}
 	}
 	list = s.AppendExpiry(list, m)
+	if m.TTL > 0 && r.Clock != nil {
+		list = append(list, r.Clock.expiry(s.Node.TimeLeft(m)+lifeBeyondTTL(m)))
+	}
 	switch {
 	case !m.Context.Valid():
 	case r.Far != "":
@@ -131,7 +136,12 @@ func (s *Gate) AppendExpiry(list packet.Properties, m *node.Message) packet.Prop
 	if m.TTL == 0 {
 		return list
 	}
-	beyond, _ := strconv.ParseUint(cmp.Or(convert.Header(m, convert.HeaderExpiry), "0"), 10, 32)
-	seconds := min(max(math.Ceil(s.Node.TimeLeft(m).Seconds()), 1)+float64(beyond), math.MaxUint32)
+	seconds := min(max(math.Ceil(s.Node.TimeLeft(m).Seconds()), 1)+lifeBeyondTTL(m).Seconds(), math.MaxUint32)
 	return append(list, packet.Property{ID: packet.MessageExpiry, Number: uint32(seconds)})
+}
+
+// lifeBeyondTTL returns by how much the Message Expiry Interval of m exceeded the longest TTL.
+func lifeBeyondTTL(m *node.Message) time.Duration {
+	seconds, _ := strconv.ParseUint(cmp.Or(convert.Header(m, convert.HeaderExpiry), "0"), 10, 32)
+	return time.Duration(seconds) * time.Second
 }

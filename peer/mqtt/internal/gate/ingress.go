@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"hearsay/internal/core/kv/values"
 	"hearsay/internal/core/log/crossing"
@@ -33,6 +34,7 @@ type Ingress struct {
 	Counts *Crossings
 
 	Replies *Replies
+	Clock   *Clock
 
 	PostOf  func(*packet.Packet) node.Post
 	Refused func(topic string, r *refusal.Error)
@@ -54,6 +56,7 @@ type Arrival struct {
 	Trail   *crossing.Trail // the message's origin and path; nil if it was first published at a third-party broker
 	parent  wire.Context
 	current bool
+	expiry  string // the value of convert.ExpiresProperty
 	loss    bridging.Loss
 }
 
@@ -72,6 +75,9 @@ func unpack(p *packet.Packet) (a Arrival) {
 			continue
 		case convert.CurrentProperty:
 			a.current = true
+			continue
+		case convert.ExpiresProperty:
+			a.expiry = property.Text
 			continue
 		case convert.MissedProperty:
 			a.loss.Add(bridging.ParseLoss(property.Text))
@@ -102,6 +108,7 @@ func (in *Ingress) Take(ctx context.Context, p *packet.Packet, denied *refusal.E
 	ack := &Acknowledgement{Id: p.ID}
 	switch {
 	case p.Topic == convert.NoticeTopic:
+		in.Clock.Take(p)
 	case denied != nil:
 		ack.Refusal = denied
 	case a.Trail != nil && a.Trail.HasLeft(in.Gate.Site.All()):
@@ -150,6 +157,9 @@ func lastingRefusal(err error) *refusal.Error {
 func (in *Ingress) publish(ctx context.Context, p *packet.Packet, a *Arrival) (receipt Sent, err error) {
 	in.Replies.adopt(p)
 	w := Write{Post: in.PostOf(p), Client: in.Client, Parent: a.parent}
+	if !in.deductTransit(&w.Post, a) {
+		return Sent{}, nil
+	}
 	w.Async = true // Do not wait for the disk or for replication here. The goroutine that sends PUBACK does that.
 	if !w.Parent.Valid() {
 		w.Parent = convert.ParentIn(w.Headers)
@@ -208,6 +218,24 @@ func (in *Ingress) publish(ctx context.Context, p *packet.Packet, a *Arrival) (r
 		}
 	}
 	return receipt, err
+}
+
+// deductTransit shortens the TTL of a post by its time in transit, and reports whether to publish it.
+// It treats an expired message as the sending end does: a retained one deletes the older value, and
+// any other is skipped.
+func (in *Ingress) deductTransit(post *node.Post, a *Arrival) bool {
+	left, known := in.Clock.timeLeft(a.expiry)
+	switch {
+	case !known || post.TTL == 0:
+	case left >= time.Millisecond:
+		post.TTL = min(post.TTL, left)
+	case post.Keep:
+		post.Text = nil
+		post.TTL = 0
+	default:
+		return false
+	}
+	return true
 }
 
 // Start starts the goroutine that sends each PUBACK once its message is on disk or replicated.
