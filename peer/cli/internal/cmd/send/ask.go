@@ -33,7 +33,7 @@ type AskCmd struct {
 	Topic   cmdflag.ExactTexts `short:"t" env:"-" help:"The request's topic, such as till/3/drawer." placeholder:"TOPIC"`
 	Header  cmdflag.ExactTexts `env:"-" help:"A header of the request. May be repeated." placeholder:"KEY=VALUE"`
 	All     bool               `env:"-" help:"Print every answer that arrives within --timeout, and not only the first. Exit 1 if any responder fails."`
-	Timeout time.Duration      `env:"-" default:"2s" help:"How long to wait for an answer, at most 30s. After this time the request expires, so no responder begins to handle it. Default: ${default}." placeholder:"DURATION"`
+	Timeout time.Duration      `env:"-" default:"2s" help:"How long to wait for an answer, at most 30s. After this time the request expires, so no responder begins to handle it. Time in a bridge to another broker, or to 0.12.0 or earlier, does not count. Default: ${default}." placeholder:"DURATION"`
 	JSON    bool               `name:"json" help:"Print each answer as a line of JSON."`
 	Raw     bool               `env:"-" help:"Print only the answer, byte for byte. If the text is -, also send standard input byte for byte. It cannot be combined with --all."`
 	Jaeger  string             `help:"URL of the Jaeger UI, such as http://127.0.0.1:16686. The command then prints a link to the trace on standard error." placeholder:"URL"`
