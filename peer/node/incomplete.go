@@ -21,6 +21,7 @@ const findNeighbor = "if there should be one, start it, or run `hearsay doctor`"
 //	expired    ListenOptions.Since is older than the retention time
 //	lost       the subscription has reported missed messages or a gap
 //	alone      the node has no neighbor and knows of no other peer, as at a site with a single peer
+//	vanished   a neighbor that is not one of the mesh's machines has disappeared, and the node has no event from it
 //	unreached  a peer that may have some of the messages is unreachable, such as a machine that Members lists as missing
 //	disk       the neighbors have more messages, but the node cannot write them to its disk
 func (s *Subscription) Incomplete() *Warning {
@@ -52,6 +53,9 @@ func (r *reading) explainIncomplete(cause lack.Cause, absent lack.Absent) Warnin
 	case lack.NoNeighbor:
 		w.Text = "the peer has no neighbor, so other peers may have messages that it lacks"
 		w.Remedy = cmp.Or(r.monitor.Obstacle(), findNeighbor)
+	case lack.Vanished:
+		w.Text = "a neighbor that is not on the roster has disappeared, and the peer has no event from it (vanished: " + absent.Unlisted + ")"
+		w.Remedy = "if it only reads, nothing is missing; this warning ends after ten minutes, or with " + removeCommand(absent.Unlisted)
 	case lack.Unreached:
 		w.Text, w.Remedy = explainUnreached(absent)
 	case lack.DiskStalled:
@@ -69,12 +73,17 @@ func explainUnreached(absent lack.Absent) (text, remedy string) {
 	}
 	if absent.Machines != "" {
 		text += " (missing: " + absent.Machines + ")"
-		first, _, _ := strings.Cut(absent.Machines, ", ")
-		remedy += "; if it is gone permanently, run `hearsay members --remove " + paste.Word(first, "NAME") + "`"
 	}
+	remedy += "; if it is gone permanently, run " + removeCommand(cmp.Or(absent.Machines, absent.Unlisted))
 	if absent.Unlisted != "" {
 		text += " (vanished: " + absent.Unlisted + ")"
 		remedy += "; a vanished neighbor is not on the roster, and counts for ten minutes"
 	}
 	return text, remedy
+}
+
+// removeCommand returns the command that removes the first of the given names.
+func removeCommand(names string) string {
+	first, _, _ := strings.Cut(names, ", ")
+	return "`hearsay members --remove " + paste.Word(first, "NAME") + "`"
 }

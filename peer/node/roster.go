@@ -16,11 +16,12 @@ import (
 )
 
 // MissingMember is a machine that was in the mesh, did not shut down cleanly, and does not answer.
-// Only peers with Config.Data or Config.Roster can be listed as missing.
+// A peer without Config.Data or Config.Roster is listed only if it has published events, and then
+// only by its former neighbors, for ten minutes.
 type MissingMember struct {
 	Name    string `json:"name"`
 	Addr    string `json:"addr"`    // the machine's last known address
-	Release string `json:"release"` // the machine's last known release
+	Release string `json:"release"` // the machine's last known release; empty if it has no record
 	// AwayMS is the time since a peer first noticed that the machine was missing. It is 0 for the first few seconds.
 	AwayMS int64 `json:"away_ms"`
 }
@@ -66,6 +67,9 @@ func (n *Node) ForgetMember(ctx context.Context, name string) error {
 	err = n.shell.Call(ctx, func(now time.Time) {
 		topics = n.roster.AbsentTopics(now, name, list.present())
 		awaited = append(n.shell.Mesh.Suspended().Machines, n.shell.Mesh.AwaitedForValues()...)
+		if n.roster.HasVanished(now, name) && !list.isPresent(name) {
+			awaited = append(awaited, name)
+		}
 	})
 	if err != nil {
 		return err
@@ -122,9 +126,17 @@ func (l *MemberList) isPresent(name string) bool {
 	return false
 }
 
-// addMissing adds the roster's machines that are not present to l.Missing.
+// addMissing adds the roster's machines and the vanished publishers that are not present to l.Missing.
 func (l *MemberList) addMissing(roster *roll.Roster, asked, now time.Time) {
-	for _, m := range roster.Missing(now, asked, l.present()) {
+	missing := roster.Missing(now, asked, l.present())
+	for _, m := range roster.VanishedPublishers(now) {
+		isListed := slices.ContainsFunc(missing, func(other roll.Machine) bool { return other.Name == m.Name })
+		if !isListed && !l.isPresent(m.Name) {
+			missing = append(missing, m)
+		}
+	}
+	slices.SortStableFunc(missing, func(a, b roll.Machine) int { return strings.Compare(a.Name, b.Name) })
+	for _, m := range missing {
 		l.Missing = append(l.Missing, MissingMember{Name: m.Name, Addr: m.Addr, Release: m.Release, AwayMS: m.Away(now).Milliseconds()})
 		if !m.Marked() {
 			// No peer has marked the machine as missing yet. Its neighbors keep no roster, or have not checked yet.

@@ -71,7 +71,8 @@ func (m *Mesh) judgeRead(q lack.Query) lack.Verdict {
 	verdict := m.tree.Judge(q).And(m.roster.Judge(m.Log().Now(), q))
 	// The records of the machines are values, so a peer that is still loading values may not know all machines. A send-only
 	// peer loads no values.
-	if verdict == (lack.Verdict{}) && !m.cfg.SendOnly && m.rounds.IsLoading() {
+	isSettled := verdict.Wait || verdict.Cause != ""
+	if !isSettled && !m.cfg.SendOnly && m.rounds.IsLoading() {
 		if m.rounds.HasLostSource() {
 			return lack.Verdict{Cause: lack.Unreached}
 		}
@@ -83,7 +84,7 @@ func (m *Mesh) judgeRead(q lack.Query) lack.Verdict {
 func (m *Mesh) rosterLinkUp(l *noteLink) {
 	if m.roster != nil && l.isLongLived() {
 		m.hasMet = true
-		m.roster.LinkUp(m.Log().Now(), l.conn, l.id, l.name)
+		m.roster.LinkUp(m.Log().Now(), l.conn, roll.Neighbor{ID: l.id, Name: l.name, Addr: l.addr})
 	}
 }
 

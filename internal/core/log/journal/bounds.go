@@ -26,7 +26,7 @@ type timeBounds struct {
 	hasVerdict bool        // the peer was asked at least once whether more messages may arrive
 	drained    bool        // the last Read returned all available messages; the reader may still wait for more
 	incomplete lack.Cause  // why the reader may have missed messages of its range; empty if it missed none
-	absent     lack.Absent // the unreachable peers, if incomplete is lack.Unreached
+	absent     lack.Absent // the unreachable peers, if incomplete is lack.Unreached or lack.Vanished
 }
 
 // setEnd sets the reader's end time.
@@ -79,6 +79,9 @@ func (b *timeBounds) takeVerdict(verdict lack.Verdict, atEnd, lost bool) (ended 
 	case b.incomplete != "":
 	case lost:
 		b.incomplete = lack.Lost
+	case verdict.Vanished != "":
+		b.incomplete = lack.Vanished
+		b.absent = lack.Absent{Unlisted: verdict.Vanished}
 	default:
 		b.incomplete = verdict.Cause
 	}

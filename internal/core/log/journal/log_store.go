@@ -48,6 +48,17 @@ func (g *Log) Slots() int { return len(g.store.origins.slots) }
 // none.
 func (g *Log) OriginOf(publisher uint64) *Origin { return g.store.origins.byPublisher[publisher] }
 
+// HasEventsOf reports whether a matching publisher has sent this peer anything but transient messages
+// and internal records. It visits every origin.
+func (g *Log) HasEventsOf(matches func(*Origin) bool) bool {
+	for o := range g.store.origins.all {
+		if o.Upto > o.records && matches(o) {
+			return true
+		}
+	}
+	return false
+}
+
 // Evicted returns the total number of bytes that have been dropped from memory.
 func (g *Log) Evicted() uint64 { return g.store.memory.evictedBytes }
 

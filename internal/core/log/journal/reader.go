@@ -142,5 +142,5 @@ func (r *Reader) stop(m *readUpTo) {
 // Incomplete says why r may not have had all messages of its time. Until it has Ended, only lack.Expired is known.
 func (r *Reader) Incomplete() lack.Cause { return r.bounds.incomplete }
 
-// Absent names the peers for which Incomplete is lack.Unreached.
+// Absent names the peers for which Incomplete is lack.Unreached or lack.Vanished.
 func (r *Reader) Absent() lack.Absent { return r.bounds.absent }

@@ -10,6 +10,7 @@
 package lack
 
 import (
+	"cmp"
 	"time"
 
 	"hearsay/internal/core/wire"
@@ -54,6 +55,9 @@ const (
 	// Unreached means that some messages may be at a peer that cannot be reached. The signs are a missing machine, a neighbor
 	// that has disappeared or does not respond, or messages that are known to exist but that no neighbor has.
 	Unreached Cause = "unreached"
+	// Vanished means that a neighbor which is not on the roster has disappeared, and that the peer has
+	// no event from it. It was probably a program that only reads.
+	Vanished Cause = "vanished"
 	// DiskStalled means that neighbors have more messages, but the peer's disk accepts no writes.
 	DiskStalled Cause = "disk"
 )
@@ -74,6 +78,9 @@ type Verdict struct {
 	Wait   bool   // some messages may be in flight, so the caller must ask again later
 	Cause  Cause  // why some messages may be missing, although none is in flight
 	Absent Absent // the unreachable peers if Cause is Unreached, as far as their names are known
+	// Vanished names the former neighbors that give the cause Vanished, formatted like Absent. That
+	// cause is never in the field Cause, because it is no reason to stop waiting for messages.
+	Vanished string
 }
 
 // Absent names the unreachable peers that may have messages of the queried time range. Each field is a list of names, formatted
@@ -85,6 +92,8 @@ type Absent struct {
 
 // And merges the verdicts of two checks of the same query. The result says that no message is missing only if both verdicts do.
 func (v Verdict) And(other Verdict) Verdict {
+	v.Vanished = cmp.Or(v.Vanished, other.Vanished)
+	other.Vanished = v.Vanished
 	switch {
 	case v.Wait || other.Wait:
 		return Verdict{Wait: true}

@@ -71,7 +71,7 @@ func (r *Roster) distant(now time.Time) (list []distantPeer) {
 		list = append(list, p)
 	}
 	for _, v := range r.stillVanished(now) {
-		list = append(list, distantPeer{key: v.name, name: v.name, missing: true, present: v.at.Add(-unnoticedFor)})
+		list = append(list, distantPeer{key: v.Name, name: v.Name, missing: true, present: v.at.Add(-unnoticedFor)})
 	}
 	return list
 }
@@ -84,7 +84,7 @@ func (r *Roster) Judge(now time.Time, q lack.Query) (v lack.Verdict) {
 	}
 	until := r.started.Add(q.Until)
 	asOf := r.started.Add(q.AsOf)
-	var machines, unlisted []string
+	var machines, unlisted, viewers []string
 	peers := append(r.distant(now), r.stoppedWithBacklog(now, q)...)
 	r.check.keepAnswersOf(peers)
 	for _, p := range peers {
@@ -95,8 +95,10 @@ func (r *Roster) Judge(now time.Time, q lack.Query) (v lack.Verdict) {
 			v = v.And(r.judgeMarks(now, answer, q))
 		case len(r.neighbors.linked) > 0 && !r.left && r.check.awaits(now, asOf, &p):
 			v.Wait = true
-		case !p.listed:
+		case !p.listed && r.hasPublished(p.name):
 			unlisted = append(unlisted, p.name)
+		case !p.listed:
+			viewers = append(viewers, p.name)
 		default:
 			machines = append(machines, p.name)
 			if !p.missing {
@@ -104,6 +106,7 @@ func (r *Roster) Judge(now time.Time, q lack.Query) (v lack.Verdict) {
 			}
 		}
 	}
+	v.Vanished = joinNames(viewers)
 	if len(machines)+len(unlisted) == 0 {
 		return v
 	}

@@ -25,7 +25,7 @@ func wantCount(t *testing.T, r *Roster, limit string, want uint64) {
 func TestVanishedNeighborsBeyondTheLimitAreCounted(t *testing.T) {
 	r, _ := newRoster()
 	for i := range maxVanished + 2 {
-		r.LinkUp(start, wire.Conn(i), wire.ID(fmt.Sprint(i)), fmt.Sprint("old-", i))
+		r.LinkUp(start, wire.Conn(i), Neighbor{ID: wire.ID(fmt.Sprint(i)), Name: fmt.Sprint("old-", i)})
 		r.LinkDown(start, wire.Conn(i), true)
 	}
 	wantCount(t, r, "roster-vanished", 2)

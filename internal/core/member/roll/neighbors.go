@@ -1,16 +1,18 @@
 package roll
 
 import (
+	"net/netip"
 	"slices"
 	"time"
 
+	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/wire"
 )
 
 const (
-	// vanishedFor is how long a former neighbor that is not in the roster counts as missing after its link broke. An
-	// operator cannot remove such a peer, as it has no record, so it needs a timeout. The value equals the time for which
-	// the log waits for an announced message.
+	// vanishedFor is how long a former neighbor that is not in the roster counts after its link broke.
+	// Such a program may never return under its name, so it needs a timeout. The value equals the time
+	// for which the log waits for an announced message.
 	vanishedFor = 10 * time.Minute
 	// maxVanished is how many such former neighbors are remembered. At the limit the oldest is dropped, because it would expire
 	// first.
@@ -19,7 +21,7 @@ const (
 
 // neighbors is what the roster knows about this peer's links.
 type neighbors struct {
-	linked     map[wire.Conn]neighbor // the long-lived neighbors that have reported which messages they have
+	linked     map[wire.Conn]Neighbor // the long-lived neighbors that have reported which messages they have
 	unlinkedAt time.Time              // when a link in the map linked last ended; initially the peer's start
 	vanished   []vanished             // the oldest first
 	stranger   string                 // the first neighbor that left while the roster had no information on it
@@ -28,26 +30,27 @@ type neighbors struct {
 	nearBuilds uint64          // the field builds of the directory from which near was computed
 }
 
-// neighbor is the peer at the other end of a link.
-type neighbor struct {
-	id   wire.ID
-	name string
+// Neighbor is the peer at the other end of a link.
+type Neighbor struct {
+	ID   wire.ID
+	Name string
+	Addr netip.AddrPort
 }
 
 // vanished is a former neighbor that has no record: a Go program that is not listed.
 type vanished struct {
-	neighbor
+	Neighbor
 	at       time.Time // when the link broke
 	revision uint64    // the revision of the neighbor's deleted record when the link broke; 0 if there was none
 }
 
 // LinkUp is called when a long-lived neighbor has reported which messages it has.
-func (r *Roster) LinkUp(now time.Time, conn wire.Conn, id wire.ID, name string) {
+func (r *Roster) LinkUp(now time.Time, conn wire.Conn, peer Neighbor) {
 	r.noteRunning(now)
-	r.neighbors.linked[conn] = neighbor{id, name}
+	r.neighbors.linked[conn] = peer
 	r.neighbors.near = nil
-	r.neighbors.forget(name)
-	r.noteSeen(now, id, name)
+	r.neighbors.forget(peer.Name)
+	r.noteSeen(now, peer.ID, peer.Name)
 }
 
 // LinkDown is called when a link has ended. broke is true if neither side closed the link on purpose.
@@ -55,7 +58,7 @@ func (r *Roster) LinkDown(now time.Time, conn wire.Conn, broke bool) {
 	r.noteRunning(now)
 	n := &r.neighbors
 	peer, counted := n.linked[conn]
-	name := peer.name
+	name := peer.Name
 	delete(n.linked, conn)
 	n.near = nil
 	// Even a link that was closed cleanly may have been the last path to other machines.
@@ -69,7 +72,7 @@ func (r *Roster) LinkDown(now time.Time, conn wire.Conn, broke bool) {
 	if !r.HasLostStranger() && !r.Knows(name, 0) {
 		n.stranger = name
 	}
-	m := r.directory(now).find(peer.id, name)
+	m := r.directory(now).find(peer.ID, name)
 	if !broke || m != nil && m.state == listed || r.isNear(name) {
 		return
 	}
@@ -78,7 +81,7 @@ func (r *Roster) LinkDown(now time.Time, conn wire.Conn, broke bool) {
 		r.limits["roster-vanished"]++
 		n.vanished = slices.Delete(n.vanished, 0, 1)
 	}
-	n.vanished = append(n.vanished, vanished{neighbor: peer, at: now, revision: r.revisionOf(Topic(name))})
+	n.vanished = append(n.vanished, vanished{Neighbor: peer, at: now, revision: r.revisionOf(Topic(name))})
 }
 
 // MissesRecently reports whether this peer has recently become isolated: it has no neighbor, knows of some other peer, and has
@@ -91,7 +94,7 @@ func (r *Roster) MissesRecently(now time.Time) bool {
 // isNear reports whether name belongs to this peer or to a neighbor.
 func (r *Roster) isNear(name string) bool {
 	for _, linked := range r.neighbors.linked {
-		if linked.name == name {
+		if linked.Name == name {
 			return true
 		}
 	}
@@ -106,7 +109,7 @@ func (r *Roster) near(now time.Time) map[string]bool {
 	}
 	runs := Runs{r.peer.ID: r.peer.Name}
 	for _, linked := range n.linked {
-		runs[linked.id] = linked.name
+		runs[linked.ID] = linked.Name
 	}
 	n.near = d.findAll(runs)
 	n.nearBuilds = d.builds
@@ -121,7 +124,7 @@ func (r *Roster) near(now time.Time) map[string]bool {
 // isLinked reports whether the peer with the given ID is a neighbor.
 func (n *neighbors) isLinked(id wire.ID) bool {
 	for _, linked := range n.linked {
-		if linked.id == id {
+		if linked.ID == id {
 			return true
 		}
 	}
@@ -129,7 +132,7 @@ func (n *neighbors) isLinked(id wire.ID) bool {
 }
 
 func (n *neighbors) forget(name string) {
-	n.vanished = slices.DeleteFunc(n.vanished, func(v vanished) bool { return v.name == name })
+	n.vanished = slices.DeleteFunc(n.vanished, func(v vanished) bool { return v.Name == name })
 }
 
 // stillVanished returns the former neighbors without a record that still count as missing. A neighbor leaves the list when its
@@ -137,9 +140,32 @@ func (n *neighbors) forget(name string) {
 func (r *Roster) stillVanished(now time.Time) []vanished {
 	n := &r.neighbors
 	n.vanished = slices.DeleteFunc(n.vanished, func(v vanished) bool {
-		m := r.directory(now).byRun[v.id]
+		m := r.directory(now).byRun[v.ID]
 		hasRecord := m != nil && m.state == listed
-		return hasRecord || now.Sub(v.at) > vanishedFor || r.revisionOf(Topic(v.name)) != v.revision
+		return hasRecord || now.Sub(v.at) > vanishedFor || r.revisionOf(Topic(v.Name)) != v.revision
 	})
 	return n.vanished
+}
+
+// hasPublished reports whether this peer has events of a program with the given name. One that has
+// published none probably only reads, so its absence fails no read.
+func (r *Roster) hasPublished(name string) bool {
+	return r.peer.Log.HasEventsOf(func(o *journal.Origin) bool { return o.Name == name })
+}
+
+// HasVanished reports whether name belongs to a former neighbor without a record that still counts.
+func (r *Roster) HasVanished(now time.Time, name string) bool {
+	return slices.ContainsFunc(r.stillVanished(now), func(v vanished) bool { return v.Name == name })
+}
+
+// VanishedPublishers returns the former neighbors without a record whose absence fails a read. Each
+// looks like a machine that was marked as missing when its link broke.
+func (r *Roster) VanishedPublishers(now time.Time) (list []Machine) {
+	for _, v := range r.stillVanished(now) {
+		if r.hasPublished(v.Name) {
+			record := Record{Addr: v.Addr.String(), AwayMS: 1}
+			list = append(list, Machine{Record: record, Name: v.Name, Written: v.at})
+		}
+	}
+	return list
 }

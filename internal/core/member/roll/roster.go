@@ -86,7 +86,7 @@ func New(cfg Config, peer Peer, now time.Time) *Roster {
 	r := &Roster{
 		cfg: cfg, peer: peer, started: now, topic: Topic(peer.Name), tendedAt: now,
 		own:       Record{Release: cfg.Release, RetainMS: peer.Retain.Milliseconds(), Bundles: true},
-		neighbors: neighbors{linked: map[wire.Conn]neighbor{}, unlinkedAt: now},
+		neighbors: neighbors{linked: map[wire.Conn]Neighbor{}, unlinkedAt: now},
 		check:     check{answers: map[string]*answered{}},
 		seen:      Runs{},
 		lockedOut: map[string]LockedOut{},

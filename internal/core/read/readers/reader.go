@@ -243,7 +243,7 @@ func (r *Reader) Ended(log *journal.Log) bool { return log.Ended(&r.cursor) }
 // Incomplete returns why the reader may have missed messages in its time range. Only the event loop may call it.
 func (r *Reader) Incomplete() lack.Cause { return r.cursor.Incomplete() }
 
-// Absent returns the unreachable peers that made Incomplete return lack.Unreached.
+// Absent returns the unreachable peers that made Incomplete return lack.Unreached or lack.Vanished.
 func (r *Reader) Absent() lack.Absent { return r.cursor.Absent() }
 
 // Refilter adds and removes topic filters of a reader with Options.Feed. Only the event loop may call it.

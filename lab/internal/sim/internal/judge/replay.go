@@ -74,11 +74,12 @@ func (r *Replay) Count() int { return len(r.read) }
 
 // NoteEnd records the end of the read. cause is why the peer has called the result incomplete, if it has. lost says
 // whether it has reported missed messages or a gap. A read whose only fault is lack.Expired succeeds, so that cause
-// excuses only the expired messages.
+// excuses only the expired messages. A read with lack.Vanished succeeds too, and that cause excuses
+// nothing, unless it stands for a peer that is alone.
 func (r *Replay) NoteEnd(cause lack.Cause, lost bool) {
 	r.over = true
 	switch {
-	case cause == "":
+	case cause == "", cause == lack.Vanished && len(r.host.links) > 0:
 		r.judgeWhole(r.expected())
 	case cause == lack.Expired && !lost && len(r.host.links) > 0:
 		kept := r.expected()
