@@ -27,7 +27,7 @@ func addAbsent(status *Status, roster *roll.Roster, log *journal.Log, now time.T
 	for _, l := range status.Links {
 		near[ID(l.ID)] = l.Name
 	}
-	for _, m := range roster.Machines(now, near) {
+	for _, m := range roster.Missing(now, now, near) {
 		if m.Marked() {
 			status.Absent = append(status.Absent, AbsentMachine{Name: m.Name, State: "missing", AwayMS: m.Away(now).Milliseconds(), Vanished: m.Dated})
 		}

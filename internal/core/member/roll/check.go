@@ -53,6 +53,7 @@ type distantPeer struct {
 	name    string
 	listed  bool      // the peer has a record in the roster
 	missing bool      // the peer's record is marked as missing, or its link has broken
+	covered bool      // the peer may answer, but it need not (covered.go)
 	known   time.Time // when the peer's record was written
 	// present is the time up to which the peer's messages are known to have arrived. It is zero if that is unknown.
 	present time.Time
@@ -60,11 +61,16 @@ type distantPeer struct {
 
 func (r *Roster) distant(now time.Time) (list []distantPeer) {
 	near := r.near(now)
-	for _, m := range r.directory(now).machines {
+	d := r.directory(now)
+	for _, m := range d.machines {
 		if m.state != listed || near[m.Topic] {
 			continue
 		}
 		p := distantPeer{key: m.Topic, name: m.Name, listed: true, missing: m.Marked(), known: m.Written}
+		p.covered = r.isCovered(d, m)
+		if p.covered && p.missing {
+			continue
+		}
 		if m.Marked() && m.Dated {
 			p.present = now.Add(-m.Away(now) - unnoticedFor)
 		}
@@ -95,6 +101,8 @@ func (r *Roster) Judge(now time.Time, q lack.Query) (v lack.Verdict) {
 			v = v.And(r.judgeMarks(now, answer, q))
 		case len(r.neighbors.linked) > 0 && !r.left && r.check.awaits(now, asOf, &p):
 			v.Wait = true
+		case p.covered:
+			r.Suspect(now)
 		case !p.listed && r.hasPublished(p.name):
 			unlisted = append(unlisted, p.name)
 		case !p.listed:

@@ -57,7 +57,7 @@ func (r *Roster) isEnlisted(now time.Time) bool {
 		record.Run = ""
 		return record == r.own || r.enlisted && m.FolderID == ""
 	}
-	isObsolete := func(other *Machine) bool { return other.superseded || other != m && r.isOwn(other) }
+	isObsolete := func(other *Machine) bool { return r.isObsolete(d, other) || other != m && r.isOwn(other) }
 	// A clone of a running virtual machine has our IDs and its own address. Its record counts as ours.
 	isShared := r.enlisted && m.Run == r.own.Run && m.FolderID == r.own.FolderID
 	return (m.Record == r.own || isShared) && !slices.ContainsFunc(d.all, isObsolete)

@@ -214,11 +214,12 @@ func (r *Roster) mayRun(m *Machine) bool {
 }
 
 // clearAway deletes the values that a move replaces, except the one that the record overwrites. It
-// also deletes all superseded values, which would otherwise count again later.
+// also deletes all obsolete values, which would otherwise count again later.
 func (r *Roster) clearAway(now time.Time, plan *move) error {
 	obsolete := plan.replaces()
-	for _, m := range r.directory(now).all {
-		if m.superseded && !slices.Contains(obsolete, m) {
+	d := r.directory(now)
+	for _, m := range d.all {
+		if r.isObsolete(d, m) && !slices.Contains(obsolete, m) {
 			obsolete = append(obsolete, m)
 		}
 	}

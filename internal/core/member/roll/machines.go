@@ -1,6 +1,7 @@
 package roll
 
 import (
+	"slices"
 	"sort"
 	"time"
 
@@ -194,8 +195,14 @@ func sortByName(list []Machine) []Machine {
 }
 
 // Missing returns the machines that have not answered a request that was sent at the time asked.
-// It omits machines that joined later, because they did not receive the request.
-func (r *Roster) Missing(now, asked time.Time, answered Runs) (list []Machine) {
+// It omits machines that joined later, because they did not receive the request, and covered records.
+func (r *Roster) Missing(now, asked time.Time, answered Runs) []Machine {
+	d := r.directory(now)
+	return slices.DeleteFunc(r.unanswered(now, asked, answered), func(m Machine) bool { return r.isCovered(d, &m) })
+}
+
+// unanswered is like Missing, but includes covered records.
+func (r *Roster) unanswered(now, asked time.Time, answered Runs) (list []Machine) {
 	for _, m := range r.Machines(now, answered) {
 		if m.Marked() || m.Written.Before(asked) {
 			list = append(list, m)

@@ -233,7 +233,7 @@ func (r *Roster) receive(now time.Time, m *journal.Message) {
 // missing.
 func (r *Roster) unmarked(now, called time.Time, answered Runs) []Machine {
 	near := r.near(now)
-	return slices.DeleteFunc(r.Missing(now, called, answered), func(m Machine) bool { return m.Marked() || near[m.Topic] })
+	return slices.DeleteFunc(r.unanswered(now, called, answered), func(m Machine) bool { return m.Marked() || near[m.Topic] })
 }
 
 func (r *Roster) mark(now time.Time, result *Result) {
@@ -242,7 +242,7 @@ func (r *Roster) mark(now time.Time, result *Result) {
 	for _, m := range r.unmarked(now, result.CalledAt, result.Answered) {
 		marked, ttl := m.Mark(now.Sub(result.DoubtedAt), r.peer.Retain)
 		marked.Dated = result.Prompt && seen[m.Topic]
-		if m.FolderID == "" {
+		if m.Folder && m.FolderID == "" { // Without a folder, isCovered needs the run.
 			marked.Run = ""
 		}
 		post := recordPost(m.Topic, marked.Text())
