@@ -42,6 +42,9 @@ type Line struct {
 	// explanation and advice for the user.
 	Incomplete string `json:"incomplete,omitempty"`
 	Warning    string `json:"warning,omitempty"`
+	// Stopped is set in the line that has End. It names the machines that were stopped during the time
+	// range: see [node.Subscription.Stopped]. It does not make the read incomplete.
+	Stopped []string `json:"stopped,omitempty"`
 	// State reports a change in the peer's connectivity: it has no neighbor, is catching up with
 	// its neighbors, or has caught up again. See [node.Node.WatchState].
 	State node.LogState `json:"state,omitempty"`

@@ -44,7 +44,7 @@ func TestAReadWithAHoleDoesNotEndCleanly(t *testing.T) {
 
 func TestOnlyAFaultOrACountedLossIsAHole(t *testing.T) {
 	t.Parallel()
-	for cause, want := range map[string]bool{"": false, "expired": false, "lost": false, "alone": false, "unreached": true, "disk": true} {
+	for cause, want := range map[string]bool{"": false, "expired": false, "lost": false, "alone": false, "vanished": false, "unreached": true, "disk": true} {
 		_, got := withHole(windowNotice{Incomplete: cause}, 0)
 		_, afterLoss := withHole(windowNotice{Incomplete: cause}, 1)
 		if got != want || !afterLoss {

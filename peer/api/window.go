@@ -102,6 +102,7 @@ func (o *relay) end(allowsHoles bool) {
 	}
 	if o.events || o.notices != nil || aborts {
 		last.End = true
+		last.Stopped = o.sub.Stopped()
 		writeNotice(o.w, o.events, "end", last)
 	}
 	if aborts {
@@ -131,6 +132,8 @@ type windowNotice struct {
 	End        bool   `json:"end,omitempty"`
 	Incomplete string `json:"incomplete,omitempty"`
 	Warning    string `json:"warning,omitempty"`
+
+	Stopped []string `json:"stopped,omitempty"` // See [node.Subscription.Stopped].
 }
 
 func windowNoticeOf(incomplete *node.Warning) windowNotice {

@@ -3,6 +3,7 @@ package node
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"hearsay/internal/core/log/lack"
@@ -39,6 +40,26 @@ func (s *Subscription) noteIncomplete(cause lack.Cause) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.incomplete = warning
+}
+
+// Stopped returns the sorted names of the machines that were shut down cleanly before the end of the
+// read's time range, and have not returned. The result is final once Next has returned io.EOF. Stopped
+// is safe for concurrent use.
+//
+// If such a machine has started again without a network, the read lacks its new messages. A machine
+// that is off looks the same, so this is only a note, and [Subscription.Incomplete] ignores it.
+func (s *Subscription) Stopped() []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.stopped)
+}
+
+// noteStopped stores the names that Stopped returns. It runs on the event loop.
+func (s *Subscription) noteStopped() {
+	names := s.reading.roster.StoppedBy(s.reading.shell.Mesh.Log().Now(), s.reader.End())
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.stopped = names
 }
 
 func (r *reading) explainIncomplete(cause lack.Cause, absent lack.Absent) Warning {

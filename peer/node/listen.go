@@ -49,7 +49,8 @@ type ListenOptions struct {
 	// the node has now. At the end, Next returns io.EOF, and the position is before all later messages.
 	//
 	// Before it ends, the subscription waits for messages that the neighbors have and this node lacks.
-	// [Subscription.Incomplete] then reports whether messages may still be missing.
+	// [Subscription.Incomplete] then reports whether messages may still be missing, and
+	// [Subscription.Stopped] names the machines that were off.
 	Until time.Time
 	ToEnd bool
 

@@ -171,7 +171,7 @@ func (n *Node) makeReaders(now time.Time) {
 	n.roster = n.startRoster()
 	n.bundler = n.shell.Mesh.StartBundler(n.sender.SetOwn)
 	n.monitor.WatchRoster(n.roster)
-	n.reading = &reading{shell: sh, sender: n.sender, folder: n.folder, monitor: n.monitor, retain: cfg.Retain, sendOnly: cfg.SendOnly}
+	n.reading = &reading{shell: sh, sender: n.sender, folder: n.folder, monitor: n.monitor, roster: n.roster, retain: cfg.Retain, sendOnly: cfg.SendOnly}
 	n.reading.copies = semaphore.NewWeighted(maxCopiedValues)
 	n.services = &services{
 		shell: sh, sender: n.sender, reading: n.reading, monitor: n.monitor, sendOnly: cfg.SendOnly, describe: n.describe, roster: n.roster,

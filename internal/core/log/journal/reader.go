@@ -144,3 +144,6 @@ func (r *Reader) Incomplete() lack.Cause { return r.bounds.incomplete }
 
 // Absent names the peers for which Incomplete is lack.Unreached or lack.Vanished.
 func (r *Reader) Absent() lack.Absent { return r.bounds.absent }
+
+// End returns the end of the time range of r, as a duration since the peer started.
+func (r *Reader) End() time.Duration { return r.bounds.end }

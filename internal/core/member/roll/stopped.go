@@ -42,6 +42,19 @@ func (r *Roster) Stopped(now time.Time, except Runs) (list []Machine) {
 	return sortByName(list)
 }
 
+// StoppedBy returns the sorted names of the machines that were stopped by the given time, and have not
+// returned. The time counts from this peer's start. Such a machine may have started again out of
+// reach, and published since.
+func (r *Roster) StoppedBy(now time.Time, until time.Duration) (names []string) {
+	near := r.near(now)
+	for _, m := range r.Stopped(now, nil) {
+		if !near[m.Topic] && m.Written.Sub(r.started) <= until {
+			names = append(names, m.Name)
+		}
+	}
+	return slices.Compact(names)
+}
+
 // IsGone reports whether the roster in table shows that one run of a machine is out of reach: the
 // machine is stopped, removed or marked as missing, or its record is that of another run.
 func IsGone(table *values.Table, name string, run wire.ID) bool {

@@ -237,6 +237,9 @@ func (r *Reader) Unread(log *journal.Log) uint64 {
 // EndsIn returns the time from the reader's start to Options.Until.
 func (r *Reader) EndsIn() time.Duration { return r.endsIn }
 
+// End returns the end of the reader's time range, as a duration since the peer started.
+func (r *Reader) End() time.Duration { return r.cursor.End() }
+
 // Ended reports whether all messages up to Options.Until have been queued. Only the event loop may call it.
 func (r *Reader) Ended(log *journal.Log) bool { return log.Ended(&r.cursor) }
 

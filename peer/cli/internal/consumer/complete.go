@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"log/slog"
+	"strings"
 
 	"hearsay/internal/core/log/lack"
 	"hearsay/peer/api"
@@ -12,6 +13,8 @@ import (
 
 const (
 	mayLack = "the read may be missing messages"
+	// stoppedNote is no warning, because a machine that is off looks like one that runs out of reach.
+	stoppedNote = "some machines were stopped during the time range, and have not returned; if one runs without a network, the read lacks its new messages"
 	// lostWarning explains why a read is incomplete after messages were lost. The text cannot come
 	// from the peer: after a reconnect, the peer does not know what an earlier subscription has
 	// lost.
@@ -33,7 +36,11 @@ type completeness struct {
 
 // note records the reason if line says that the read may be missing messages. It logs a warning,
 // unless the reason becomes the read's error. Only the first reason is kept, and the first hole.
+// Stopped machines are only logged.
 func (c *completeness) note(line *api.Line) {
+	if len(line.Stopped) > 0 {
+		c.log.Info(stoppedNote, "stopped", strings.Join(line.Stopped, ", "))
+	}
 	cause := lack.Cause(line.Incomplete)
 	isNews := c.warning == "" || c.hole == "" && cause.IsFault()
 	if cause == "" || !isNews || cause == lack.NoNeighbor && c.allowAlone {

@@ -19,6 +19,8 @@ func TestAReadByTimeSaysWhenItMayLackMessages(t *testing.T) {
 		alone      = `{"state":"alone"}` + "\n"
 		unreached  = `{"end":true,"incomplete":"unreached","warning":"till is off"}` + "\n"
 		disk       = `{"end":true,"incomplete":"disk","warning":"disk is full"}` + "\n"
+		stopped    = `{"end":true,"stopped":["hall","till"]}` + "\n"
+		vanished   = `{"end":true,"incomplete":"vanished","warning":"a viewer has gone"}` + "\n"
 		gap        = `{"gap":true}` + "\n"
 		caughtUp   = `{"state":"complete"}` + "\n"
 	)
@@ -35,6 +37,8 @@ func TestAReadByTimeSaysWhenItMayLackMessages(t *testing.T) {
 		"a whole read is silent":            {strict, []string{a + end}, "a ", "", ""},
 		"a missing machine fails it":        {bounded, []string{a + unreached}, "a ", "", "till is off"},
 		"also after an expiry":              {bounded, []string{expired + a + unreached}, "a ", "too old", "till is off"},
+		"a stopped machine is only named":   {strict, []string{a + stopped}, "a ", `stopped="hall, till"`, ""},
+		"a vanished viewer only warns":      {bounded, []string{a + vanished}, "a ", "a viewer has gone", ""},
 		"a stalled disk fails it":           {bounded, []string{a + disk}, "a ", "", "disk is full"},
 		"a counted loss fails it":           {bounded, []string{expired + missed + a + endExpired}, "a ", "missed=3", "--allow-incomplete"},
 		"a gap only warns":                  {bounded, []string{gap + a + end}, "a ", "number is unknown", ""},

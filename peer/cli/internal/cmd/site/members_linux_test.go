@@ -3,6 +3,7 @@ package site
 import (
 	"os"
 	"strings"
+	"syscall"
 	"testing"
 
 	"hearsay/peer/cli/internal/clitest"
@@ -37,5 +38,21 @@ func TestMembersListsAMissingMachineUntilItIsForgotten(t *testing.T) {
 	office.Want("", "members", "--forget", "till")
 	if list := office.Want("office", "members", "--json"); strings.Contains(list, "missing") {
 		t.Errorf("it is still listed: %s", list)
+	}
+}
+
+func TestAReadWithAnEndNamesAStoppedMachine(t *testing.T) {
+	t.Parallel()
+	office, _, till := clitest.TwoPeers(t, "till")
+	clitest.Until(t, clitest.Patience, "the till is on the roster", func() bool {
+		return strings.Contains(office.Want("", "get", "$hearsay/member/#"), "member/till")
+	})
+	till.End(syscall.SIGTERM)
+	clitest.Until(t, clitest.Patience, "the till is stopped", func() bool {
+		return strings.Contains(office.Want("", "members", "--json"), `"stopped":[{"name":"till"`)
+	})
+	read := office.Start("listen", "--history", "--until", "now", "--allow-alone", "--require-complete")
+	if code := read.Wait(); code != exit.OK || !strings.Contains(read.Errs.String(), "stopped=till") {
+		t.Errorf("the read exits with %d, and logs %q", code, read.Errs.String())
 	}
 }
