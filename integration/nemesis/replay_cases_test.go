@@ -32,6 +32,8 @@ func TestCheckerJudgesAReplay(t *testing.T) {
 		{"no end", replay{}, nil, "a1 a2 a3 b1", unended, ""},
 		{"a doubt without a cause", doubting(unreached), nil, "a1 a2 a3 b1", incomplete, unreached},
 		{"a neighbor has vanished", doubting(unreached), recently, "a1 a2 a3 b1", "", ""},
+		{"a viewer has vanished", doubting(viewerGone), recently, "a1 a2 a3 b1", "", ""},
+		{"no viewer has", doubting(viewerGone), nil, "a1 a2 a3 b1", incomplete, viewerGone},
 		{"too long ago", doubting(unreached), []time.Duration{begun - unreachedFor}, "a1 a2 a3 b1", incomplete, unreached},
 		{"which explains no other doubt", doubting("alone"), recently, "a1 a2 a3 b1", incomplete, "alone"},
 		{"and no loss", doubting(unreached), recently, "a1 a2 b1", notKept, "a3"},

@@ -19,6 +19,8 @@ const (
 	// unreached is why a read is incomplete for unreachedFor after a neighbor has vanished without a goodbye.
 	unreached    = "unreached"
 	unreachedFor = 10 * time.Minute
+	// viewerGone takes the place of unreached if the peer has no event from that neighbor.
+	viewerGone = "vanished"
 )
 
 // A replay is a read of a peer's whole log, with history=true&until=now.
@@ -47,7 +49,7 @@ func checkEnd(h history, r replay) []anomaly {
 		return []anomaly{{unended, r.Reader, ""}}
 	case r.Incomplete == "":
 		return nil
-	case r.Incomplete == unreached && slices.ContainsFunc(h.Vanished, isRecent):
+	case (r.Incomplete == unreached || r.Incomplete == viewerGone) && slices.ContainsFunc(h.Vanished, isRecent):
 		return nil
 	}
 	return []anomaly{{incomplete, r.Reader, r.Incomplete}}

@@ -63,7 +63,7 @@ func TestAReadAfterANeighborHasVanishedSaysSo(t *testing.T) {
 		l.until(time.Minute, "all are linked", func() bool { return len(l.nodes[0].mustStatus().Links) == 2 })
 		must(t, l.nodes[0].WaitCaughtUp(t.Context(), WaitOptions{}))
 		l.kill(l.nodes[2])
-		l.nodes[0].wantAnswer(t, ListenOptions{History: true}, 0, "unreached")
+		l.nodes[0].wantAnswer(t, ListenOptions{History: true}, 0, "vanished")
 	})
 }
 

@@ -26,6 +26,8 @@ func TestAReadByTimeEndsWhenNoMoreCanComeAndSaysWhatItLacks(t *testing.T) {
 		"it has a gap":             {then: func(_ *peer, r *Reader) { r.FlagGap() }, ended: true, cause: lack.Lost},
 		"it has missed one":        {then: (*peer).loseOne, ended: true, cause: lack.Lost},
 		"it waits at a hole":       {then: (*peer).openHole},
+		"a viewer has vanished":    {verdict: lack.Verdict{Vanished: "viewer"}, ended: true, cause: lack.Vanished},
+		"that ends no wait":        {then: (*peer).openHole, verdict: lack.Verdict{Vanished: "viewer"}},
 		"nothing can fill that":    {then: (*peer).openHole, verdict: lack.Verdict{Cause: lack.Unreached}, ended: true, cause: lack.Unreached},
 	} {
 		p := firstPeer(t)
