@@ -914,8 +914,9 @@ components:
         forgotten: {type: string, description: With live. A version above those of all deletions that the peer has forgotten}
         state: {type: string, enum: [alone, loading, complete], description: "The peer has no neighbor, lacks messages, or has caught up again"}
         end: {type: boolean, description: until is reached}
-        incomplete: {type: string, description: "Why the read may lack messages: expired, lost, alone, unreached or disk. With end, and for expired also at the start"}
+        incomplete: {type: string, description: "Why the read may lack messages: expired, lost, alone, vanished, unreached or disk. With end, and for expired also at the start"}
         warning: {type: string, description: "With incomplete, the cause in words and the remedy. Alone, that another reader has the name"}
+        stopped: {type: array, items: {type: string}, description: "With end. The machines that were stopped during the range, and have not returned. They do not make the read incomplete"}
     Warning:
       type: object
       required: [cause, text, remedy]
