@@ -33,6 +33,7 @@ type outcome int
 const (
 	handled outcome = iota
 	givenUp
+	declined // a request has failed, and its requester was notified
 	skipped
 	dropped // skipped permanently, because --skip names the message
 )
@@ -59,6 +60,7 @@ type handler struct {
 	lostPayload func() // called when a message is discarded because parts of its payload are gone
 
 	errorLine string // the last line of the last attempt's standard error
+	notified  bool   // the current message's requester was sent its final failure
 }
 
 // open kills any command that a crashed `hearsay listen` has left running, and then prepares the
@@ -98,6 +100,7 @@ func (h *handler) close() {
 func (h *handler) handle(ctx context.Context, m *api.Message) (outcome, error) {
 	log := h.command.withTraceID(h.log.With("id", m.ID, "topic", m.Topic), m)
 	h.hintAtReply(m, log)
+	h.notified = false
 	if h.member != nil {
 		defer h.member.keepAlive()()
 	}
@@ -113,7 +116,7 @@ func (h *handler) handle(ctx context.Context, m *api.Message) (outcome, error) {
 	if last := h.attempts.of(m.ID); last.running {
 		h.failed(m, failureOf(m, errReaderDied, ""))
 		if h.isLast(m, last.count) {
-			return givenUp, h.giveUp(ctx, m, errReaderDied, log)
+			return h.endFailed(ctx, m, errReaderDied, log)
 		}
 		log.Warn("the reader died while the command ran, so it runs again; --max-attempts discards a message that kills the reader", "attempt", last.count)
 	}
@@ -153,11 +156,11 @@ func (h *handler) retry(ctx context.Context, m *api.Message, payload []byte, log
 		}
 		switch {
 		case h.runsOnce(m):
-			return givenUp, h.giveUp(ctx, m, failure, log)
+			return h.endFailed(ctx, m, failure, log)
 		case notStarted:
 			log.Error("the command cannot be started, which does not count as an attempt; it is retried, and later messages wait", "err", failure, "retry_in", pause)
 		case h.isLast(m, count):
-			return givenUp, h.giveUp(ctx, m, failure, log)
+			return h.endFailed(ctx, m, failure, log)
 		case h.command.Reply && h.command.MaxAttempts == 0 && !h.isRequest(m):
 			log.Warn("the command failed for a message that is not a request; it is retried, and no request is answered meanwhile; --max-attempts discards such a message",
 				"attempt", count, "err", failure, "retry_in", pause)
@@ -168,6 +171,16 @@ func (h *handler) retry(ctx context.Context, m *api.Message, payload []byte, log
 			return skipped, err
 		}
 	}
+}
+
+// endFailed ends the processing of a message after its last attempt. A failure that was sent to the
+// requester is the request's result, as "not found" is, so no work is given up.
+func (h *handler) endFailed(ctx context.Context, m *api.Message, failure error, log *slog.Logger) (outcome, error) {
+	if h.notified {
+		log.Warn("the command failed, and the requester was notified", "attempts", h.attempts.of(m.ID).count, "err", failure)
+		return declined, nil
+	}
+	return givenUp, h.giveUp(ctx, m, failure, log)
 }
 
 // hasOthers reports whether another group member could get a message that has just failed. Transient messages are never
@@ -291,7 +304,7 @@ func (h *handler) attempt(ctx context.Context, m *api.Message, payload []byte, l
 	ended := tally{id: t.id, count: t.count}
 	evicted := errors.Is(failure, errEvicted)
 	stopped := failure != nil && ctx.Err() != nil || evicted
-	span.end(failure, stopped, h.isLast(m, t.count))
+	span.end(failure, stopped, h.isLast(m, t.count) && !h.notifies(m))
 	if failure != nil {
 		final := h.isLast(m, t.count)
 		if stopped {

@@ -61,7 +61,7 @@ func (h *handler) discardUnread(ctx context.Context, m *api.Message, lost error,
 	failure := fmt.Errorf("%w: %w", errNoPayload, lost)
 	h.failed(m, failureOf(m, failure, ""))
 	h.tellFailure(ctx, m, failure, true, "", log)
-	return givenUp, h.giveUp(ctx, m, failure, log)
+	return h.endFailed(ctx, m, failure, log)
 }
 
 var errNoPayload = errors.New("the command was not run")

@@ -42,12 +42,14 @@ func (c *Consumer) take(ctx context.Context, m *api.Message) error {
 			return err
 		}
 	}
-	if result != givenUp {
+	if result != givenUp && result != declined {
 		return c.handler.attempts.forget(m.ID)
 	}
-	// Report the discarded message after the commit, because the peer treats a commit as a recovery
-	// from the failure.
-	c.reporter.fail(lag.GivenUp + c.failure)
+	if result == givenUp {
+		// Report the discarded message after the commit, because the peer treats a commit as a
+		// recovery from the failure.
+		c.reporter.fail(lag.GivenUp + c.failure)
+	}
 	return cmp.Or(c.handler.attempts.forget(m.ID), c.handler.afterGivingUp(m))
 }
 

@@ -82,17 +82,25 @@ func (h *handler) reply(ctx context.Context, request *api.Message, answer *outpu
 	}
 }
 
+// notifies reports whether m is a request whose requester is sent each failure.
+func (h *handler) notifies(m *api.Message) bool {
+	topic, _ := unanswered.Notice(node.ReplyTopic(m.AllHeaders()), m.AllHeaders(), h.group, false)
+	return h.command.Reply && topic != ""
+}
+
 // tellFailure notifies the requester of why an attempt produced no reply. It never sends the command's output.
 // final says that no further attempt follows.
 func (h *handler) tellFailure(ctx context.Context, request *api.Message, failure error, final bool, traceparent string, log *slog.Logger) {
-	topic, headers := unanswered.Notice(node.ReplyTopic(request.AllHeaders()), request.AllHeaders(), h.group, !final)
-	if !h.command.Reply || topic == "" {
+	if !h.notifies(request) {
 		return
 	}
+	topic, headers := unanswered.Notice(node.ReplyTopic(request.AllHeaders()), request.AllHeaders(), h.group, !final)
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopFor)
 	defer cancel()
 	notice := node.Post{Topic: topic, Headers: headers, Text: []byte(failure.Error()), Transient: true}
 	if _, err := h.conn.Client().Post(ctx, notice, cmp.Or(traceparent, request.Traceparent)); err != nil {
 		log.Warn("the requester cannot be notified that the command has failed", "err", err)
+		return
 	}
+	h.notified = final
 }

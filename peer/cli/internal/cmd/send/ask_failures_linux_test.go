@@ -3,6 +3,7 @@ package send
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -37,6 +38,40 @@ func TestTheLastFailureOfAGroupEndsTheWait(t *testing.T) {
 	sh.StartPeer("till")
 	sh.Listen("--topic", "price", "--consumer-group", "prices", "--reply", "--max-attempts", "2", "--exec", `exit "$HEARSAY_ATTEMPT"`).WaitFor("msg=working")
 	sh.Refuses(exit.Failed, `no answer on "price": the responder at till failed: "exit status 2"; see`, "ask", "--topic", "price", "--timeout", "30s")
+}
+
+func TestAFailureThatIsSentToItsRequesterIsNotWorkGivenUp(t *testing.T) {
+	t.Parallel()
+	for name, flags := range map[string][]string{
+		"alone":               {"--name", "stock"},
+		"with two attempts":   {"--name", "stock", "--max-attempts", "2"},
+		"in parallel":         {"--name", "stock", "--parallel", "2"},
+		"a group":             {"--consumer-group", "stock"},
+		"a group in parallel": {"--consumer-group", "stock", "--parallel", "2"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			sh := clitest.NewShell(t)
+			sh.StartPeer("till")
+			responder := sh.Listen(slices.Concat(flags, []string{"--topic", "stock", "--reply", "--exec", "grep tea"})...)
+			if flags[0] == "--consumer-group" {
+				responder.WaitFor("msg=working")
+			}
+			sh.Start("ask", "--topic", "stock", "--timeout", "30s", "coffee").WaitFor("exit status 1")
+			responder.WaitFor("level=WARN msg=\"the command failed, and the requester was notified")
+			testkit.Eventually(t, time.Minute, "the responder is not listed as failing", func() bool {
+				return !strings.Contains(sh.Want("stock", "readers"), "failing")
+			})
+
+			// This sender has chosen its own reply topic, so it gets no notice.
+			sh.Send("--topic", "stock", "--transient", "--header", "reply-to=answers", "cocoa")
+			responder.WaitFor("the request is discarded")
+			responder.End(syscall.SIGTERM) // It sends its last reports.
+			if status := sh.Want("", "status"); !regexp.MustCompile(`"given_up": ?1\b`).MatchString(status) {
+				t.Errorf("only the second request is given up, but the status is %s", status)
+			}
+		})
+	}
 }
 
 func TestAResponderRetriesAStoredRequest(t *testing.T) {
@@ -92,6 +127,7 @@ func TestAResponderRunsSeveralCommandsAtATime(t *testing.T) {
 			for n := 1; n < len(asking); n++ {
 				asking[n].WantOutput("till: " + strconv.Itoa(n) + "\n")
 			}
+			sh.Send("--topic", "door", "--transient", "--header", "reply-to=answers", "0") // This sender is not notified.
 			testkit.Eventually(t, time.Minute, "the list of readers has the failure", func() bool {
 				return strings.Contains(sh.Want("doors", "readers", "--json"), "exit status 1")
 			})
