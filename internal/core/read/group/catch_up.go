@@ -30,7 +30,7 @@ func (m *Member) awaitsCatchUp(now time.Time) bool {
 	for _, t := range m.group.active {
 		isElsewhere := t.run != peer.cfg.Self || planted.On(planted.AwaitAnyWorker)
 		isListed := slices.ContainsFunc(p.workers, func(seen token) bool { return seen.run == t.run })
-		if isElsewhere && !isListed {
+		if isElsewhere && !isListed && t.Awaits == "" {
 			p.workers = append(p.workers, t)
 		}
 	}

@@ -25,8 +25,9 @@
 //     messages wait behind its slow job and another member is idle, during its Options.StandBy, and if it joins while its
 //     peer fetches a backlog and a member at another peer works (catch_up.go). It resumes if no other member is active (pause.go).
 //  8. When a shard is yielded, its undelivered transient messages are handed over to the next holder (handover.go).
-//  9. A shard stops before messages that its peer's log lacks. The peer's members pause while another member's peer has jobs
-//     among them, for up to ten minutes in which no other member is active. Then they report the loss (standby.go).
+//  9. A shard stops before messages that its peer's log lacks. The peer's members stand by while another member's peer has jobs
+//     among them, for up to ten minutes in which no other member works. Then they report the loss (standby.go). They pause
+//     only if another member can take over, and otherwise continue before a job that this peer has is lost (held.go).
 //
 // # Invariant
 //

@@ -39,6 +39,7 @@ type transients struct {
 	since        time.Time                 // No message published before this time is still undelivered.
 	taken        map[wire.Origin]takenMark // The last delivered message of each recent publisher.
 	crowdedUntil time.Time                 // Until this time, taken may be incomplete because it was full.
+	staleBefore  time.Time                 // Messages published before this time have waited too long in a standby.
 }
 
 type takenMark struct {
@@ -86,9 +87,13 @@ func (s *shard) handover(now time.Time) handover {
 	return h
 }
 
-// covers reports whether m is a transient message that was delivered to an earlier holder.
-func (t *transients) covers(m *journal.Message) bool {
-	return m.Transient && !m.Current && m.Seq <= t.taken[m.Origin].seq
+// skips reports whether m is a transient message that was delivered to an earlier holder, or has
+// waited in a standby for longer than handoverReach.
+func (t *transients) skips(now time.Time, m *journal.Message) bool {
+	if !m.Transient || m.Current {
+		return false
+	}
+	return m.Seq <= t.taken[m.Origin].seq || now.Add(-age(m, now)).Before(t.staleBefore)
 }
 
 // noteTaken records that a transient message was delivered to the holder.

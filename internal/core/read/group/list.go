@@ -105,7 +105,7 @@ func summarize(b board, members roster) Summary {
 		}
 		member := Present{ID: t.ID, Peer: t.peer, Label: t.Label, Job: t.Job, Awaits: t.Awaits}
 		for i := range min(t.Shards, SharedShards) {
-			if t.holds(i) {
+			if t.holds(i) && t.Awaits == "" {
 				member.Shards = append(member.Shards, i)
 			}
 		}

@@ -96,9 +96,10 @@ func (m *Member) Take(now time.Time, list []journal.Message) []journal.Message {
 }
 
 // reads reports whether the member may receive messages from s. While the group has several start records the member waits,
-// because the start record that s uses may be discarded.
+// because the start record that s uses may be discarded. It also waits during a standby.
 func (m *Member) reads(s *shard) bool {
-	return s != nil && s.holder == m && s.cursor != nil && !s.yielding && m.err == nil && len(m.group.starts.all) <= 1
+	waits := len(m.group.starts.all) > 1 || m.group.standby.awaited != ""
+	return s != nil && s.holder == m && s.cursor != nil && !s.yielding && m.err == nil && !waits
 }
 
 // Confirm acknowledges the count oldest unacknowledged messages. It also acts as a heartbeat and clears the last error.

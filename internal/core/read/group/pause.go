@@ -54,7 +54,7 @@ func (m *Member) pauseOrResume(now time.Time) {
 	m.token.Awaits = g.standby.awaited
 	if m.token.Active {
 		p.blocked = m.isBlocked(now) && !planted.On(planted.NeverPause)
-		if p.blocked || g.roster.hasWider(&m.token) || m.token.Awaits != "" {
+		if p.blocked || g.roster.hasWider(&m.token) || g.mustYield() {
 			m.pause(now)
 		}
 		return
@@ -94,7 +94,7 @@ func (m *Member) mayWork(now time.Time) bool {
 	switch {
 	case g.roster.hasWider(&m.token) || m.anyOtherActive(func(t *token) bool { return !t.agrees(&m.token) }):
 		return false // all active members must have the same filters
-	case g.standby.awaited != "", m.awaitsCatchUp(now):
+	case g.mustYield(), m.awaitsCatchUp(now):
 		return false
 	case !m.anyOtherActive(func(*token) bool { return true }):
 		return true

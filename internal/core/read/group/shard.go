@@ -165,6 +165,9 @@ func (s *shard) fill() {
 	if s.cursor.Queued() != queued || s.cursor.AtEnd() != s.atEnd || lost != (readers.Losses{}) {
 		s.group.wake()
 	}
+	if s.cursor.Queued() != queued {
+		s.group.standby.stale = true
+	}
 	s.noteLoss(lost, s.cursor.Cause())
 	s.atEnd = s.cursor.AtEnd()
 }
@@ -222,7 +225,7 @@ func (s *shard) ready(now time.Time) bool {
 		if s.stopsAt(m) {
 			return false
 		}
-		if s.sharder.shardOf(m, s.holder.token.Shards) == s.index && !peer.cfg.Log.HasRead(s.position, m) && !hasExpired(m, now) && !s.transients.covers(m) {
+		if s.sharder.shardOf(m, s.holder.token.Shards) == s.index && !peer.cfg.Log.HasRead(s.position, m) && !hasExpired(m, now) && !s.transients.skips(now, m) {
 			if !s.partials.covers(peer.cfg.Log, m) {
 				return true
 			}

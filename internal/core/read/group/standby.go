@@ -15,7 +15,7 @@ import (
 // A shard stops before messages that its peer's log lacks, and its position stays there. The peer
 // then asks the other members' peers for their waiting jobs (inquiry.go). While one of them has a
 // job that this log lacks, all members at this peer stand by. Otherwise they report the loss and
-// continue.
+// continue. They also continue before the wait costs a job that this peer has (held.go).
 
 const (
 	// standByLimit is how long members stand by in total while no other member works. It allows for
@@ -48,12 +48,14 @@ type standby struct {
 	inquiry inquiry // the open inquiry; its ID is empty if there is none
 	awaited string  // the name of the peer for whose member this peer's members stand by, or empty
 	waited  time.Duration
+	logEnd  journal.Place // the end of the log when the inquiry was opened
 
 	askedAt    time.Time
 	renewedAt  time.Time
 	reviewedAt time.Time
+	reviewBy   time.Time // when the next review is due
 	offeredAt  time.Time // when an offer last had a job that this peer lacks
-	stale      bool      // an offer has changed since reviewedAt
+	stale      bool      // an offer or the held jobs have changed since reviewedAt
 
 	skipsUntil    time.Time // see skipFor
 	awaitedInVain []string  // the peers whose members have not returned within standByLimit
@@ -128,7 +130,9 @@ func (g *group) tendStandby(now time.Time) {
 		}
 	case b.awaited == "" && len(stopped) == 0: // Another member has got the shards.
 		g.closeInquiry(now)
-	case b.stale || g.peer.passed(now, b.reviewedAt.Add(reviewEvery)):
+	case g.outgrowsQueues():
+		g.skipLoss(now, false)
+	case b.stale || g.peer.passed(now, b.reviewBy):
 		g.review(now)
 	}
 }
@@ -148,6 +152,7 @@ func (g *group) ask(now time.Time, stopped []*shard) {
 		Job: earlier.Job,
 	}
 	b.waited = time.Duration(earlier.WaitedMS) * time.Millisecond
+	b.logEnd = cfg.Log.End()
 	b.askedAt = now
 	b.renewedAt = time.Time{}
 	b.offeredAt = time.Time{}
@@ -157,11 +162,12 @@ func (g *group) ask(now time.Time, stopped []*shard) {
 // review decides from the offers whether the members stand by.
 func (g *group) review(now time.Time) {
 	b := &g.standby
-	otherWorks := slices.ContainsFunc(g.active, func(t token) bool { return t.run != g.peer.cfg.Self })
+	otherWorks := slices.ContainsFunc(g.active, func(t token) bool { return t.run != g.peer.cfg.Self && t.Awaits == "" })
 	if b.awaited != "" && !otherWorks {
 		b.waited += now.Sub(b.reviewedAt)
 	}
 	b.reviewedAt = now
+	b.reviewBy = now.Add(reviewEvery)
 	b.stale = false
 	peers := g.memberPeers()
 	offers := g.offers()
@@ -175,11 +181,13 @@ func (g *group) review(now time.Time) {
 			b.awaitedInVain = append(b.awaitedInVain[max(0, len(b.awaitedInVain)+1-maxMemberPeers):], o.peer)
 		}
 		g.skipLoss(now, otherWorks)
+	case g.risksHeldJob(now):
+		g.skipLoss(now, false)
 	case len(useful) > 0 || b.expectsOffer(now, peers, offers):
 		if !slices.Equal(peers, b.inquiry.Peers) || now.Sub(b.renewedAt) >= renewEvery {
 			g.publishInquiry(now, peers)
 		}
-		g.peer.wakeAt(now.Add(reviewEvery))
+		g.peer.wakeAt(b.reviewBy)
 	default:
 		g.skipLoss(now, otherWorks && b.awaited != "")
 	}
@@ -262,6 +270,9 @@ func (g *group) skipLoss(now time.Time, takenOver bool) {
 	for _, s := range stopped {
 		s.holder.noteLoss(s.withheld.lost, s.withheld.cause)
 		s.withheld = withheld{}
+		if g.standby.awaited != "" {
+			s.transients.staleBefore = now.Add(-handoverReach)
+		}
 	}
 	g.closeInquiry(now)
 }

@@ -72,7 +72,7 @@ func TestAHandoverHasRoomForExactlyItsPublishersAndIgnoresValues(t *testing.T) {
 	}
 	take(0, false)
 	take(-1, true)
-	if !all.crowdedUntil.IsZero() || all.covers(&journal.Message{Origin: "0", Seq: 1}) || all.covers(&journal.Message{Origin: "0", Seq: 1, Transient: true, Current: true}) {
+	if !all.crowdedUntil.IsZero() || all.skips(noon, &journal.Message{Origin: "0", Seq: 1}) || all.skips(noon, &journal.Message{Origin: "0", Seq: 1, Transient: true, Current: true}) {
 		t.Error("the handover is full too early, or covers an event or a value")
 	}
 	take(-1, false)

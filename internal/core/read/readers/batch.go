@@ -1,6 +1,10 @@
 package readers
 
-import "hearsay/internal/core/log/journal"
+import (
+	"iter"
+
+	"hearsay/internal/core/log/journal"
+)
 
 // Release discards the current batch, after all its messages have been delivered to the program. Call it before Take.
 func (r *Reader) Release() {
@@ -42,6 +46,24 @@ func (r *Reader) Take() (wasFull bool) {
 
 // Rest returns the messages of the batch that have not been delivered to the program yet.
 func (r *Reader) Rest() []journal.Message { return r.batch[r.given:] }
+
+// Waiting yields the messages of Rest, and then those of the queue. The caller must hold the
+// reader's lock.
+func (r *Reader) Waiting() iter.Seq[*journal.Message] {
+	return func(yield func(*journal.Message) bool) {
+		for _, list := range [][]journal.Message{r.Rest(), r.queue} {
+			for i := range list {
+				if !yield(&list[i]) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// IsFull reports whether the queue has no room for further messages of the log. The caller must
+// hold the reader's lock.
+func (r *Reader) IsFull() bool { return r.full }
 
 // Give records that count more messages of the batch have been delivered to the program.
 func (r *Reader) Give(count int) { r.given += count }
