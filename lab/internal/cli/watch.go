@@ -15,7 +15,7 @@ import (
 
 // watchCmd implements `lab watch`, which serves a read-only web page for a mesh that the lab did not start.
 type watchCmd struct {
-	Via  string `help:"The local peer to watch through: its name, or the path of its socket. Default: PEER_SOCKET, then the only peer running on this machine, then the system service." placeholder:"NAME|PATH"`
+	Via  string `help:"The local peer to watch through: its name, or the path of its socket. Default: PEER_SOCKET, then the only peer running on this machine, which may be the system service." placeholder:"NAME|PATH"`
 	Port int    `help:"The port of the lab's web page on 127.0.0.1. Default: ${port}, or the next free port." placeholder:"PORT" env:"LAB_PORT"`
 }
 

@@ -36,6 +36,9 @@ func Call(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 // Main is the body of a TestMain. It runs the tests, or the program if a test has started this process.
 func Main(m *testing.M, program EntryPoint) {
 	mainAs = program
+	// A service on the developer's machine must not be a candidate for the commands of a test.
+	settings.ServiceFile = "/nonexistent" + settings.ServiceFile
+	settings.ServiceSocket = "/nonexistent" + settings.ServiceSocket
 	if os.Getenv(AsPeer) != "" {
 		os.Exit(Call(os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
 	}

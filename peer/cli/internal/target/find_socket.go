@@ -19,9 +19,12 @@ func FindSocket(via string) (string, error) {
 	if path := os.Getenv("PEER_SOCKET"); via == "" && path != "" && path != "none" {
 		return path, nil
 	}
-	found, err := Peer{Via: via}.find()
+	found, err := Peer{Via: via, needsSocket: true}.find()
 	if err == nil && found.Socket != "" {
 		return found.Socket, nil
+	}
+	if errors.Is(err, errAmbiguous) {
+		return "", err
 	}
 	if _, denied := api.Identify(settings.ServiceSocket); found.found == "" && errors.Is(denied, fs.ErrPermission) {
 		return "", errServiceSocketDenied()

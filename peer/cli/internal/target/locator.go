@@ -2,9 +2,14 @@ package target
 
 import (
 	"errors"
+	"net/netip"
+	"os"
+	"strconv"
+	"strings"
 
 	"hearsay/peer/api"
 	"hearsay/peer/cli/internal/consumer"
+	"hearsay/peer/node"
 )
 
 // Locator finds the peer that `peer listen` reads from, and finds it again after that peer has
@@ -29,20 +34,30 @@ func (l *Locator) Find() (*api.Client, error) {
 
 // Relocate returns the peer's endpoint after a lost connection. If the user gave an address, that
 // address is reused. If the peer was found by a local search, Relocate searches again, because it
-// may have restarted at another port or socket. It never falls back to the system service, which
-// may belong to another mesh.
+// may have restarted at another port or socket. It never falls back to another peer, which may
+// belong to another mesh.
 func (l *Locator) Relocate() (*api.Client, error) {
 	if l.name == "" {
 		return l.last, nil
 	}
 	peer, err := api.FindLocal(l.name)
-	if err != nil && l.Asked.Via == "" {
-		peer, err = api.FindLocal("")
+	if err != nil && l.Asked.Via == "" && isNamedByPort(l.name) {
+		// A peer that picks any free port gets another default name at each start.
+		if only, onlyErr := api.FindLocal(""); onlyErr == nil && isNamedByPort(only.Name) {
+			peer, err = only, nil
+		}
 	}
 	if err != nil {
 		return nil, err // do not retry the old socket, which may now belong to another peer
 	}
 	return l.connect(l.Asked.at(peer))
+}
+
+// isNamedByPort reports whether name is the default name of a local peer on an unusual port.
+func isNamedByPort(name string) bool {
+	host, _ := os.Hostname() // The name is empty after an error.
+	port, err := strconv.ParseUint(name[strings.LastIndex(name, "-")+1:], 10, 16)
+	return err == nil && name == node.NameAt(host, netip.AddrPortFrom(netip.Addr{}, uint16(port)))
 }
 
 func (l *Locator) connect(at Peer) (*api.Client, error) {

@@ -16,14 +16,17 @@ import (
 // serviceAnswersWithin is how long the service may take to accept a connection from its own machine.
 const serviceAnswersWithin = time.Second
 
-// find locates a local peer, by name if one is given. It prefers the user's own peers to the system service. It reaches the
-// service by its socket, or by its address if this user may not use the socket.
+// find locates a local peer, by name if one is given. The candidates are the user's own peers and the system service.
+// It reaches the service by its socket, or by its address if this user may not use the socket.
 func (t Peer) find() (Peer, error) {
 	own, err := api.FindLocal(t.Via)
 	if err == nil {
-		return t.at(own), nil
+		return t.ownUnlessAmbiguous(own)
 	}
 	if t.Via == "" && !errors.Is(err, api.ErrNoPeer) {
+		if service, running := t.runningService(own); running {
+			err = fmt.Errorf("%w; or use %s", err, service)
+		}
 		return t, err
 	}
 	service, socketErr := api.Identify(settings.ServiceSocket)
@@ -66,16 +69,24 @@ func (t Peer) serviceAddress(err error) (Peer, error) {
 	if _, port, _ := net.SplitHostPort(t.Via); port == "" || port == "0" {
 		return t, fmt.Errorf("%w. To reach the service, give PEER_HTTP a fixed port in %s", err, settings.ServiceFile)
 	}
-	conn, dialErr := net.DialTimeout("tcp", t.Via, serviceAnswersWithin)
-	if dialErr != nil {
+	if !accepts(t.Via) {
 		return t, fmt.Errorf("%w. The service does not answer at %s: see `systemctl status hearsay`", err, t.Via)
 	}
-	_ = conn.Close() // the connection only tested that the service listens
 	if path, keyed := variables["PEER_KEY_FILE"]; keyed && t.KeyFile == nil {
 		t.KeyFile = &path
 		return t, mayReadKey(path)
 	}
 	return t, nil
+}
+
+// accepts reports whether a program listens at a TCP address.
+func accepts(addr string) bool {
+	conn, err := net.DialTimeout("tcp", addr, serviceAnswersWithin)
+	if err != nil {
+		return false
+	}
+	_ = conn.Close() // Nothing was sent.
+	return true
 }
 
 func mayReadKey(path string) error {

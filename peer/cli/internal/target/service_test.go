@@ -30,7 +30,7 @@ func TestClientsFallBackToTheService(t *testing.T) {
 
 	own := clitest.ListenForAPI(t)
 	defer api.Note("own", own)()
-	found, err = Peer{}.find()
+	found, err = Peer{Via: "own"}.find()
 	if err != nil || found.Via != own || found.KeyFile != nil {
 		t.Errorf("found %+v (%v), want the user's own peer, without the service's key", found, err)
 	}

@@ -19,11 +19,12 @@ import (
 // Peer holds the flags with which client commands, such as send and status, select the peer to
 // talk to.
 type Peer struct {
-	Via     string  `aliases:"to" help:"The peer to use. Give the name of a peer on this machine, the address of a peer's HTTP API, or the path of its socket. An IP address without a port means port 7070. Default: --socket, then PEER_HTTP, then the only peer running on this machine, then the system service." placeholder:"NAME|ADDR"`
+	Via     string  `aliases:"to" help:"The peer to use. Give the name of a peer on this machine, the address of a peer's HTTP API, or the path of its socket. An IP address without a port means port 7070. Default: --socket, then PEER_HTTP, then the only peer running on this machine, which may be the system service." placeholder:"NAME|ADDR"`
 	Socket  string  `help:"Path of the peer's Unix socket, which needs no key." placeholder:"PATH"`
 	KeyFile *string `help:"The peer's key file. It is needed only if the peer has a key and you connect to it by its TCP address." placeholder:"FILE"`
 
-	found string // the name of the user's own peer, if a search found it
+	found       string // the name of the user's own peer, if a search found it
+	needsSocket bool   // the caller cannot use a TCP address
 }
 
 var errNoAPI = errors.New("PEER_HTTP is none, and no socket was found: the peer has no API to talk to; name one with --via")

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/target"
 )
 
 // keyedPeer returns a running peer whose key the doctor needs and was not given. Without that key, the doctor and every
@@ -33,7 +34,7 @@ func (c *Cmd) keyedPeer(ctx context.Context, running runningStatus) (peer runnin
 
 // severalPeers returns the status of this user's peers that have a default socket, if more than one peer runs here.
 func severalPeers(ctx context.Context) (peers []runningStatus) {
-	if _, err := api.FindLocal(""); err == nil || errors.Is(err, api.ErrNoPeer) {
+	if _, err := (target.Peer{}).Client(); err == nil || errors.Is(err, api.ErrNoPeer) {
 		return nil
 	}
 	dir, err := api.NoteDir()

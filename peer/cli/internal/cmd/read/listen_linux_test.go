@@ -30,7 +30,7 @@ func TestListenGoesOnAcrossRestartsOfItsPeer(t *testing.T) {
 		office.Send("--topic", "t/event", "meanwhile")
 		office.Send("--topic", "other", "never")
 		office.Send("--topic", "t/value", "--keep", fmt.Sprint("new ", i))
-		peer = till.StartPeer(fmt.Sprint("bob", i), "--join", seed, "--socket", "none") // at another port, by another name
+		peer = till.StartPeer("bob", "--join", seed, "--socket", "none") // at another port
 		reader.WaitFor(fmt.Sprint("new ", i))
 		want += fmt.Sprintf("ann [t/event]: before %d\nann [t/event]: meanwhile\nann [t/value]: new %d\n", i, i)
 	}
