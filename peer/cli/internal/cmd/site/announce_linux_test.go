@@ -2,6 +2,7 @@ package site
 
 import (
 	"os"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -20,10 +21,13 @@ func TestAnnounceHoldsANameAcrossARestartOfItsPeer(t *testing.T) {
 	office.Start("who").WantOutput("till/3 at till: lane\\t3\n")
 	peer.End(syscall.SIGTERM)
 	watcher.WaitFor("released till/3 at till:")
-	till.StartPeer("till2", "--join", seed)
-	watcher.WaitFor("arrived  till/3 at till2")
+	till.StartPeer("till", "--join", seed)
+	awaitSecond := func(line string) {
+		clitest.Until(t, clitest.Patience, line, func() bool { return strings.Count(watcher.Out.String(), line) == 2 })
+	}
+	awaitSecond("arrived  till/3 at till:")
 	holder.End(os.Interrupt)
 	holder.WantOutput("")
-	watcher.WaitFor("released till/3 at till2")
+	awaitSecond("released till/3 at till:")
 	office.Start("who", "--json").WantOutput("")
 }
