@@ -7,11 +7,13 @@ import (
 
 	"hearsay/internal/core/mqtt/bridging"
 	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/testkit"
 	"hearsay/peer/node"
 )
 
 // Between two saves of an ordinary session, more messages cross than the shop has keys for.
 func TestAFailoverOfABusyFarEndRepeatsAtMostAWindow(t *testing.T) {
+	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}
@@ -37,6 +39,7 @@ func TestAFailoverOfABusyFarEndRepeatsAtMostAWindow(t *testing.T) {
 
 // A foreign broker knows no keys, so it gets again all that the group has not saved.
 func TestAFailoverOfABusyBridgeRepeatsAtMostAWindow(t *testing.T) {
+	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}
