@@ -41,6 +41,9 @@ func TestPlantedBugs(t *testing.T) {
 						failed = append(failed, e.Name)
 					}
 				}
+				if slices.Contains(failed, want) {
+					break
+				}
 			}
 		}
 		if !slices.Contains(failed, want) {
