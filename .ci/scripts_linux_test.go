@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -117,10 +118,10 @@ func TestTheTableShowsAStepThatCouldNotRunAsSkipped(t *testing.T) {
 	m.stub("bin/uname", "echo Darwin arm64")
 	m.stub("govulncheck", "echo 'govulncheck: fetching vulnerabilities: no such host'; exit 1")
 	m.stub("bin/go", `[ "$1" != install ] || cp govulncheck "$GOBIN"`)
-	output := m.wantPass("HEARSAY_NIGHTLY=1 bash .ci/run checks wine",
-		`^ci: +\d+:\d\d  known vulnerabilities: SKIPPED: the vulnerability database cannot be reached`,
-		`^ci: +\d+:\d\d  macOS, Windows, arm and the rivals$`,
-		`^ci: +\d+:\d\d  the builds for Windows, under Wine: SKIPPED: it needs Linux on amd64`,
+	output := m.wantPass("HEARSAY_NIGHTLY=1 bash .ci/run checks platforms wine",
+		`^ci:( +\d+:\d\d){3}  known vulnerabilities: SKIPPED: the vulnerability database cannot be reached`,
+		`^ci:( +\d+:\d\d){3}  macOS, Windows, arm and the rivals$`,
+		`^ci:( +\d+:\d\d){3}  the builds for Windows, under Wine: SKIPPED: it needs Linux on amd64`,
 		"but 2 of the steps SKIPPED")
 	if strings.Contains(output, "all good") {
 		t.Errorf("a run with skips is called good:\n%s", output)
@@ -134,6 +135,24 @@ func TestTheTableShowsTheUnmetNeedsOfTests(t *testing.T) {
 		echo 'test:   1 SKIPPED: it needs consent: give it'
 		echo 'test:  12 SKIPPED: it needs root: become root'`)
 	m.wantPass("bash .ci/run race",
-		`^ci: +\d+:\d\d  tests with the race detector: SKIPPED 1 of its tests: it needs consent: give it$`,
+		`^ci:( +\d+:\d\d){3}  tests with the race detector: SKIPPED 1 of its tests: it needs consent: give it$`,
 		`^ci: +tests with the race detector: SKIPPED 12 of its tests: it needs root: become root$`)
+}
+
+// A group that no job names would never run.
+func TestTheWorkflowsRunEachGroupOfTheirTier(t *testing.T) {
+	m := newMachine(t)
+	for file, tier := range map[string]string{"ci.yaml": "0", "nightly.yaml": "1"} {
+		var jobs map[string]struct {
+			Strategy struct{ Matrix struct{ Group []string } }
+		}
+		w := readWorkflow(t, "../.github/workflows/"+file)
+		if err := w.Jobs.Decode(&jobs); err != nil {
+			t.Fatal(err)
+		}
+		want := strings.Fields(m.wantPass("HEARSAY_NIGHTLY=" + tier + `; source .ci/lib.sh; echo "${groups[@]}"`))
+		if got := jobs["linux"].Strategy.Matrix.Group; !slices.Equal(got, want) {
+			t.Errorf("%s runs the groups %v, want %v", file, got, want)
+		}
+	}
 }

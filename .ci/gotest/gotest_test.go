@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/fstest"
 
 	"hearsay/internal/testkit"
 )
@@ -92,19 +91,5 @@ func TestTheReasonsMustBeTheExpectedOnes(t *testing.T) {
 		if err := compare(results, expected); (err == nil) != accepted {
 			t.Errorf("%q: %v", expected, err)
 		}
-	}
-}
-
-func TestEachSlowTestIsFoundOrRefused(t *testing.T) {
-	module := fstest.MapFS{
-		"a/a_test.go": {Data: []byte("package a; func TestQuick(t T) {}; func TestSlow(t T) { testkit.Slow(t) }")},
-		"a/b_test.go": {Data: []byte("package a; func TestSeeds(t T) { for range testkit.Seeds(1, 9) {} }")},
-		"b/b_test.go": {Data: []byte("package b; func helper(t T) { testkit.Slow(t) }")},
-	}
-	if got, err := slowTests(module, []string{"hearsay/a"}); !slices.Equal(got, []testID{{"hearsay/a", "TestSlow"}, {"hearsay/a", "TestSeeds"}}) {
-		t.Errorf("the slow tests are %v (%v)", got, err)
-	}
-	if _, err := slowTests(module, []string{"hearsay/b"}); err == nil {
-		t.Error("a call in a helper is accepted")
 	}
 }

@@ -1,7 +1,6 @@
 // Gotest runs `go test` for the scripts in .ci, and keeps track of the tests that did not run.
 //
 //	gotest run RESULTS FLAG...     tests the packages that standard input lists, with a line for each as it ends
-//	gotest slow RESULTS FLAG...    does the same for only those of their tests that call testkit.Slow or testkit.Seeds
 //	gotest skips RESULTS           counts the tests that lacked a privilege or a tool, or were left out as slow
 //	gotest expect RESULTS          compares the reasons for all skips with the set on standard input
 //
@@ -43,15 +42,9 @@ func execute(command, resultsFile string, flags []string) error {
 	switch command {
 	case "run":
 		return p.runAndRepeat(resultsFile)
-	case "slow":
-		tests, err := slowTests(os.DirFS("."), p.packages)
-		if err != nil {
-			return err
-		}
-		return p.only(tests).runAndRepeat(resultsFile)
 	case "expect":
 		results, err := load(resultsFile)
 		return errors.Join(err, compare(results, string(input)))
 	}
-	return fmt.Errorf("there is no command %q: name run, slow, skips or expect", command)
+	return fmt.Errorf("there is no command %q: name run, skips or expect", command)
 }

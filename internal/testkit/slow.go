@@ -15,7 +15,7 @@ const SlowReason = "it is slow: run `make test SLOW=1`"
 var slowOnRequest bool
 
 // Slow skips the test in `make test`, which sets HEARSAY_TEST_QUICK. A plain `go test` runs it, and
-// so does .ci/run, in further steps. Call it in the Test function itself, where .ci/gotest looks for it.
+// so does .ci/run.
 func Slow(t testing.TB) {
 	t.Helper()
 	if isQuick() {
@@ -23,8 +23,7 @@ func Slow(t testing.TB) {
 	}
 }
 
-// Seeds returns few where [Slow] would skip the test, and all otherwise. Like Slow, it must be called
-// in the Test function itself.
+// Seeds returns few where [Slow] would skip the test, and all otherwise.
 func Seeds(few, all uint64) uint64 {
 	if isQuick() {
 		return few
