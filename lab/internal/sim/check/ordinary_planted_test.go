@@ -7,10 +7,29 @@ import (
 	"testing"
 
 	"hearsay/internal/core/planted"
+	"hearsay/internal/nightly"
 )
 
 // landingSeeds is how many ordinary schedules .ci/simulations runs for a landing.
 const landingSeeds = 1000
+
+// foundByOrdinaryAt has seeds that find the bugs which the first few do not. A landing begins each
+// search there. The nightly tier begins at 1, and logs the seeds that a changed protocol needs.
+var foundByOrdinaryAt = map[planted.Bug]uint64{
+	planted.ConfirmOnTake: 18, planted.AwaitBriefly: 212, planted.SkipAfterKey: 26,
+	planted.AckBeforeSync: 10, planted.TrustPartialTable: 123, planted.AwaitAnyWorker: 27,
+}
+
+// searchLandingSeeds tries each seed of a landing until one fails, beginning at first.
+func searchLandingSeeds(first uint64) []Found {
+	search := Search{Ordinary: true, From: first, Seeds: landingSeeds - first + 1, Least: 2, Most: 8, Enough: 1}
+	if found := search.Run().Found; len(found) > 0 {
+		return found
+	}
+	search.From = 1
+	search.Seeds = first - 1
+	return search.Run().Found
+}
 
 func TestPlantedBugsAreFoundByTheOrdinarySearch(t *testing.T) {
 	defer planted.Plant(planted.None)
@@ -27,8 +46,11 @@ func TestPlantedBugsAreFoundByTheOrdinarySearch(t *testing.T) {
 		planted.ForgetKeys:        {"twice"},
 	} {
 		planted.Plant(bug)
-		search := Search{Ordinary: true, From: 1, Seeds: landingSeeds, Least: 2, Most: 8, Enough: 1}
-		found := search.Run().Found
+		first := max(foundByOrdinaryAt[bug], 1)
+		if nightly.On() {
+			first = 1
+		}
+		found := searchLandingSeeds(first)
 		if len(found) == 0 || !slices.Contains(rules, found[0].Violation.Rule) {
 			t.Errorf("%v: the search finds %v, want one of the rules %v", bug, found, rules)
 			continue
