@@ -6,6 +6,16 @@ import (
 	"time"
 )
 
+// floodSmallLog publishes enough messages of another topic to replace the smallest log.
+func floodSmallLog(t *testing.T, from *testNode, pause time.Duration) {
+	t.Helper()
+	for range 2 * MinRetainBytes / (32 << 10) {
+		_, err := from.Send(t.Context(), Post{Topic: "camera", Text: make([]byte, 32<<10)})
+		must(t, err)
+		time.Sleep(pause)
+	}
+}
+
 func TestAWorkerOnASmallMachineLeavesEvictedJobsToALargeOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newWorkshop(t, 2, func(i int, c *Config) {
@@ -19,11 +29,7 @@ func TestAWorkerOnASmallMachineLeavesEvictedJobsToALargeOne(t *testing.T) {
 		s.wantAll(0)
 		leave()
 		s.publish(5, large)
-		for range 2 * MinRetainBytes / (32 << 10) {
-			_, err := large.Send(t.Context(), Post{Topic: "camera", Text: make([]byte, 32<<10)})
-			must(t, err)
-			time.Sleep(100 * time.Millisecond)
-		}
+		floodSmallLog(t, large, 100*time.Millisecond)
 
 		s.employ(small, billing)
 		time.Sleep(time.Minute)
@@ -55,11 +61,7 @@ func newLongStandby(t *testing.T) (s *workshop, large *testNode) {
 	s.wantAll(0)
 	leave()
 	s.publish(1, large)
-	for range 2 * MinRetainBytes / (32 << 10) {
-		_, err := large.Send(t.Context(), Post{Topic: "camera", Text: make([]byte, 32<<10)})
-		must(t, err)
-		time.Sleep(100 * time.Millisecond)
-	}
+	floodSmallLog(t, large, 100*time.Millisecond)
 	s.publish(2100, large)
 	w, _ := s.employ(small, billing)
 	time.Sleep(time.Minute)
@@ -69,19 +71,21 @@ func newLongStandby(t *testing.T) (s *workshop, large *testNode) {
 	return s, large
 }
 
-func TestALongBacklogWaitsForALargeMachineWhileTheSmallLogIsUnchanged(t *testing.T) {
+func TestALongBacklogWaitsForALargeMachineWhileTheSmallLogKeepsIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, large := newLongStandby(t)
+		_, err := large.Send(t.Context(), Post{Topic: "temperature", Text: []byte("21.5")})
+		must(t, err)
+		time.Sleep(15 * time.Second)
 		s.employ(large, billing)
 		s.wantAll(0)
 	})
 }
 
-func TestALongBacklogEndsTheStandbyWhenTheSmallLogGrows(t *testing.T) {
+func TestALongBacklogEndsTheStandbyBeforeTheSmallLogEvictsIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, large := newLongStandby(t)
-		_, err := large.Send(t.Context(), Post{Topic: "camera", Text: []byte("x")})
-		must(t, err)
+		floodSmallLog(t, large, 2*time.Second) // The worker can keep ahead of this rate.
 		s.until(30*time.Second, "only the evicted job is skipped", func() bool { skipped, _ := s.counts(); return skipped == 1 })
 	})
 }

@@ -13,7 +13,10 @@ import (
 //
 // Members that stand by therefore keep their shards until another member can take over. The shards'
 // cursors go on reading ahead, and their queues hold the next jobs whatever the log evicts. The
-// standby ends as soon as a job is no longer safe in that way.
+// standby ends when a queued job leaves the log, or when eviction nears one that is not queued.
+
+// checksPerLog is how often full queues are compared with the log while it grows by its size limit.
+const checksPerLog = 64
 
 // expiryMargin is how long before a held job expires the standby ends. A job whose whole life is
 // shorter than twice this time gets half of its life.
@@ -40,15 +43,33 @@ func (g *group) holdingShards() (list []*shard) {
 	return list
 }
 
-// outgrowsQueues reports whether jobs wait that the queues have no room for, and the log has grown
-// since the inquiry began. Any new message can make the log evict those jobs.
-func (g *group) outgrowsQueues() bool {
-	if !slices.ContainsFunc(g.holdingShards(), func(s *shard) bool { return s.cursor.IsFull() }) {
+// outgrowsQueues reports whether the log is about to evict jobs that the queues have no room for.
+// risksHeldJob would notice that too late if the jobs are small, because a log then evicts more of
+// them at once than a queue holds. Only growth evicts, so a quiet log is no risk even at its limit.
+func (g *group) outgrowsQueues(now time.Time) bool {
+	full := slices.DeleteFunc(g.holdingShards(), func(s *shard) bool { return !s.cursor.IsFull() })
+	if len(full) == 0 {
 		return false
 	}
 	g.wake() // A message of another topic wakes no group.
-	return g.peer.cfg.Log.End() != g.standby.logEnd && !g.hasRelief()
+	b, log := &g.standby, g.peer.cfg.Log
+	if _, limit := log.Size(); bytesAdded(log)-b.checkedBytes <= uint64(limit/checksPerLog) || g.hasRelief() {
+		return false
+	}
+	b.checkedBytes = bytesAdded(log)
+	b.stale = true // A queued job may have left the log.
+	brink := log.Brink()
+	return slices.ContainsFunc(full, func(s *shard) bool {
+		var last *journal.Message
+		for m := range s.cursor.Waiting() {
+			last = m
+		}
+		return last != nil && log.Instant(now.Add(-age(last, now))) <= brink
+	})
 }
+
+// bytesAdded returns the size of all messages that have ever entered the log's memory.
+func bytesAdded(log *journal.Log) uint64 { return log.Evicted() + uint64(log.Bytes()) }
 
 // risksHeldJob reports whether a job in a queue is about to expire, or has left the log. The queue
 // then has this peer's only copy, which ends with the member. The function also brings the next

@@ -2,6 +2,7 @@ package group
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -54,11 +55,43 @@ func TestTheStandbyEndsBeforeAJobReachesTheRetentionTime(t *testing.T) {
 	w.wantLoss("old")
 }
 
-func TestTheStandbyEndsWhenMoreJobsArriveThanItCanHold(t *testing.T) {
-	_, w, large := newStandby(t, jobsOnly)
+// The jobs are so small that the log evicts more of them at once than a queue holds.
+func TestTheStandbyEndsBeforeTheLogEvictsAJobThatItCannotHold(t *testing.T) {
+	s, small, large := newSiteWithLogs(t, [2]int{largeLog, 4 * largeLog})
+	large.join(jobsOnly).leave()
+	large.send("evicted")
+	large.flood(largeLog)
+	w := small.join(jobsOnly)
 	jobs := numbered(3 * readers.ReadAhead)
 	large.send(jobs...)
+	frame := strings.Repeat("x", 32<<10)
+	for sent := 0; sent < largeLog && !w.State().Working; sent += len(frame) {
+		if sent < largeLog/2 {
+			w.wantStandby(large)
+		}
+		large.publish(wire.Head{Topic: "camera"}, frame)
+		s.wait(time.Millisecond)
+	}
 	w.wantLoss(jobs...)
+}
+
+func TestTheStandbyOutlastsAReadingAfterJobsHaveOverflowedTheLog(t *testing.T) {
+	for _, size := range []int{0, 200} {
+		s, small, large := newSiteWithLogs(t, [2]int{smallLog, largeLog})
+		large.join(jobsOnly).leave()
+		jobs := numbered(2 * smallLog / (size + 150))
+		for i := range jobs {
+			jobs[i] += strings.Repeat("x", size)
+		}
+		large.send(jobs...)
+		w := small.join(jobsOnly)
+		large.publish(wire.Head{Topic: "temperature"}, "21.5")
+		s.wait(15 * time.Second)
+		w.wantStandby(large)
+		other := large.join(jobsOnly)
+		s.wait(5 * time.Second)
+		s.want(other.work(), jobs...)
+	}
 }
 
 func TestTheStandbyOutlastsAnEvictionWhileAnotherMemberWorks(t *testing.T) {

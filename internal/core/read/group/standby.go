@@ -48,7 +48,8 @@ type standby struct {
 	inquiry inquiry // the open inquiry; its ID is empty if there is none
 	awaited string  // the name of the peer for whose member this peer's members stand by, or empty
 	waited  time.Duration
-	logEnd  journal.Place // the end of the log when the inquiry was opened
+
+	checkedBytes uint64 // bytesAdded when the inquiry was opened, or outgrowsQueues last checked
 
 	askedAt    time.Time
 	renewedAt  time.Time
@@ -130,7 +131,7 @@ func (g *group) tendStandby(now time.Time) {
 		}
 	case b.awaited == "" && len(stopped) == 0: // Another member has got the shards.
 		g.closeInquiry(now)
-	case g.outgrowsQueues():
+	case g.outgrowsQueues(now):
 		g.skipLoss(now, false)
 	case b.stale || g.peer.passed(now, b.reviewBy):
 		g.review(now)
@@ -152,7 +153,7 @@ func (g *group) ask(now time.Time, stopped []*shard) {
 		Job: earlier.Job,
 	}
 	b.waited = time.Duration(earlier.WaitedMS) * time.Millisecond
-	b.logEnd = cfg.Log.End()
+	b.checkedBytes = bytesAdded(cfg.Log)
 	b.askedAt = now
 	b.renewedAt = time.Time{}
 	b.offeredAt = time.Time{}
