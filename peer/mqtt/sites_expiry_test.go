@@ -1,6 +1,7 @@
 package mqtt
 
 import (
+	"net"
 	"slices"
 	"testing"
 	"time"
@@ -25,6 +26,9 @@ func TestTimeInAStalledBridgeCountsTowardTheTTL(t *testing.T) {
 			d.from.send(node.Post{Topic: d.topic + "value", Text: []byte("new"), Keep: true, TTL: 2 * time.Second})
 			time.Sleep(stall)
 			valve.want("lasting")
+			if expired := d.to.status().Messages.Dropped["expired"]; expired != 2 {
+				w.t.Errorf("%d messages count as expired, want the request and the event", expired)
+			}
 			if ttl := d.to.logged(d.there + "valve")[0].TTL; (time.Minute - stall - ttl).Abs() > 2*oneWay {
 				w.t.Errorf("after the stall the TTL is %v", ttl)
 			}
@@ -59,6 +63,44 @@ func TestTimeInTransitCountsFromTheFirstMessageOfAConnection(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestASlowHandshakeDoesNotShortenLaterTTLs(t *testing.T) {
+	const stall = 6 * time.Second
+	for name, stallAfter := range map[string]time.Duration{
+		"CONNECT": oneWay / 2, "CONNACK": 3 * oneWay / 2, "first notice": 5 * oneWay / 2,
+	} {
+		t.Run(name, func(t *testing.T) {
+			withWAN(t, func(w *wan) {
+				shop, office := w.shopAndOffice(node.Config{})
+				w.setDown(true)
+				time.Sleep(time.Minute)
+				accept := w.ends[w.at(1, office)]
+				recovered := make(chan struct{})
+				w.serve(1, func() net.Conn {
+					time.AfterFunc(stallAfter, func() { w.stall(stall) })
+					time.AfterFunc(stallAfter+stall, func() { close(recovered) })
+					return accept()
+				})
+				w.setDown(false)
+				<-recovered
+				// This is little more than two round trips, although the far end spends 100 ms on
+				// checking whether a late CONNECT is abandoned.
+				time.Sleep(5 * oneWay)
+				sent := time.Now()
+				for _, d := range directions(shop, office) {
+					d.from.send(node.Post{Topic: d.topic + "x", Text: []byte("x"), TTL: time.Hour})
+				}
+				for _, d := range directions(shop, office) {
+					m := d.to.logged(d.there + "x")[0]
+					early := time.Hour - time.Since(sent) - d.to.TimeLeft(&m)
+					if early < 0 || early > 2*oneWay {
+						w.t.Errorf("%s expires %v before its original", m.Topic, early)
+					}
+				}
+			})
+		})
+	}
 }
 
 func TestABridgeWithoutAClockGetsOnlyTheExpiryInterval(t *testing.T) {

@@ -31,6 +31,7 @@ func (n *Node) core() *gateway.Core {
 		Linger:      func() { n.lingering.allowed.Store(true) },
 		AdmitClient: n.admitClient, CheckDoors: n.checkDoors, Confine: n.confine,
 		Join: n.joinOnceLoaded, WithMember: withMember, Crashes: func(w gateway.Worker) map[int]int { return w.(*Worker).crashes },
+		CountExpired: func() { n.reading.expiredInTransit.Add(1) },
 	}
 }
 

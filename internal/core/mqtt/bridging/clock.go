@@ -12,12 +12,27 @@ import (
 // expires later than this keeps its Message Expiry Interval.
 const maxTime = timing.Century / 2
 
+const (
+	// quickRoundTrip is the longest round trip whose bounds need no further exchange. It is a guess
+	// at the error that a TTL of a second or two can bear.
+	quickRoundTrip = 100 * time.Millisecond
+	// maxSlowAnswers limits the slow readings that one end answers in a connection. On a line that
+	// stays slow, only the pings carry readings after that.
+	maxSlowAnswers = 8
+)
+
 // Clock converts the times of the other end of one connection, by the rule that links have. Each
 // end counts from a moment of its own choice, so their wall clocks do not matter.
 //
 // The ends exchange readings in milliseconds, of the form "SHOWN AFTER". SHOWN is the sender's time.
 // AFTER is a time of the receiver that has certainly passed: the receiver's last SHOWN, plus the
 // time since that arrived. The first reading of a connection has no AFTER.
+//
+// An end's bound is too low by the delay of its own fastest reading that has been answered, and
+// messages expire that much too early. For example, if CONNACK is delayed by 3 s, the far end would
+// drop each message with a TTL of 2 s. So an end answers each reading immediately, up to and
+// including the first whose round trip was quick. That reading makes its own bound tight, and the
+// answer makes the other end's bound tight. A later stall does not loosen them.
 //
 // The zero value is ready to use.
 type Clock struct {
@@ -27,6 +42,10 @@ type Clock struct {
 
 	hasOffset bool
 	offset    time.Duration // offset is a lower bound on our time minus the other end's time.
+
+	settled     bool // settled is true once a reading has had a quick round trip.
+	slowAnswers int  // slowAnswers counts the slow readings that were to be answered.
+	answerDue   bool // answerDue is true if the last reading was to be answered.
 }
 
 // Reading returns the reading to send at the time now.
@@ -47,15 +66,36 @@ func (c *Clock) Take(now time.Duration, reading string) bool {
 	c.hasReading = true
 	c.shown = shown
 	c.cameAt = now
+	quick := false
 	if sentAfter, valid := parseTime(second); valid {
+		quick = now-sentAfter <= quickRoundTrip
 		if !c.hasOffset {
 			c.offset = timing.LongAgo
 		}
 		c.hasOffset = true
 		c.offset = timing.TightenOffset(c.offset, sentAfter, shown, now)
 	}
+	c.planAnswer(quick)
 	return true
 }
+
+func (c *Clock) planAnswer(quick bool) {
+	switch {
+	case c.settled:
+		c.answerDue = false
+	case quick:
+		c.settled = true
+		c.answerDue = true
+	case c.slowAnswers < maxSlowAnswers:
+		c.slowAnswers++
+		c.answerDue = true
+	default:
+		c.answerDue = false
+	}
+}
+
+// AnswerDue reports whether to answer the last valid reading immediately, with a new reading.
+func (c *Clock) AnswerDue() bool { return c.answerDue }
 
 // TimeLeft returns how long it is at least from now until expiry, which the other end has written
 // with FormatTime. The second result is false if that is unknown.

@@ -41,6 +41,68 @@ func TestTimeInTransitCountsHoweverTheClocksDiffer(t *testing.T) {
 	}
 }
 
+// converse sends a reading from one end, and then each answer that is due. delay returns the time in
+// transit of the nth reading. converse returns when the last reading arrives, and how many were sent.
+func converse(from, to *Clock, now time.Duration, delay func(n int) time.Duration) (time.Duration, int) {
+	const endless = 1000
+	for n := range endless {
+		reading := from.Reading(now)
+		now += delay(n)
+		to.Take(now, reading)
+		if !to.AnswerDue() {
+			return now, n + 1
+		}
+		from, to = to, from
+	}
+	return now, endless
+}
+
+func wantTight(t *testing.T, now, within time.Duration, ends ...*Clock) {
+	t.Helper()
+	for i, c := range ends {
+		if left, known := c.TimeLeft(now, FormatTime(now)); !known || left > 0 || left < -within {
+			t.Errorf("end %d is wrong by %v, want at most %v", i, -left, within)
+		}
+	}
+}
+
+func TestTheBoundsAreTightTwoRoundTripsAfterASlowStart(t *testing.T) {
+	const oneWay = 40 * time.Millisecond
+	for slow := range 2*maxSlowAnswers - 1 {
+		var here, there Clock
+		now, sent := converse(&here, &there, 0, func(n int) time.Duration {
+			if n < slow {
+				return 3 * time.Second
+			}
+			return oneWay
+		})
+		if sent > slow+4 {
+			t.Errorf("%d readings follow %d slow ones", sent-slow, slow)
+		}
+		wantTight(t, now, oneWay, &here, &there)
+		if _, sent := converse(&here, &there, now, func(int) time.Duration { return time.Minute }); sent > 1 {
+			t.Errorf("after %d slow readings, a later stall causes %d answers", slow, sent-1)
+		}
+	}
+}
+
+func TestASlowLineGetsFewAnswersAndOnePingRepairsItsBounds(t *testing.T) {
+	const oneWay = 40 * time.Millisecond
+	slow := func(int) time.Duration { return 3 * time.Second }
+	var here, there Clock
+	now, sent := converse(&here, &there, 0, slow)
+	if sent > 2*maxSlowAnswers+1 {
+		t.Errorf("the ends send %d readings", sent)
+	}
+	now, sent = converse(&here, &there, now, slow)
+	if sent > 1 {
+		t.Errorf("a later reading causes %d answers", sent-1)
+	}
+	there.Take(now+oneWay, here.Reading(now)) // The far end answers each ping.
+	now, _ = converse(&there, &here, now+oneWay, func(int) time.Duration { return oneWay })
+	wantTight(t, now, oneWay, &here, &there)
+}
+
 func TestAnInvalidTimeIsIgnored(t *testing.T) {
 	for _, text := range []string{"", "soon", "1.5", "9223372036854775807", "-9223372036854775808"} {
 		var c Clock

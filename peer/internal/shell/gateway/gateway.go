@@ -85,6 +85,8 @@ type Core struct {
 	LossesCounted func() uint64
 	// CountLoss adds a loss to the node's status. The node itself counts those of feeds and workers.
 	CountLoss func(readers.Losses)
+	// CountExpired counts a message that is dropped because it has expired in a bridge connection.
+	CountExpired func()
 	// Readiness is like Node.Status, but examines no reader.
 	Readiness func(context.Context) (Readiness, error)
 	// OpenValues is like Node.Snapshot, but uses little memory however many clients call it.

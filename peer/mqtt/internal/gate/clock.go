@@ -12,7 +12,8 @@ import (
 )
 
 // Clock makes the time that a message spends in one bridge connection count toward its time to
-// live. The ends exchange readings in CONNECT and CONNACK, directly after those, and with each ping.
+// live. The ends exchange readings in CONNECT and CONNACK, then in notices until a round trip has
+// been quick (see bridging.Clock), and with each ping.
 //
 // A connection to another broker, or to a peer of 0.12.0 or earlier, has a nil Clock, whose methods
 // do nothing. Any goroutine may call the methods.
@@ -66,6 +67,20 @@ func (c *Clock) Take(p *packet.Packet) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.state.Take(c.elapsed(), convert.UserText(p.Properties, convert.ClockProperty))
+}
+
+// onNotice handles the reading in a notice, if there is one, and answers it if that is due.
+func (c *Clock) onNotice(p *packet.Packet, out *transport.Output) {
+	if c.Take(p) && c.answerDue() {
+		c.AddNotice(out)
+		out.FlushAside() // The caller reads from the connection, so it must not wait for the socket.
+	}
+}
+
+func (c *Clock) answerDue() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.state.AnswerDue()
 }
 
 // expiry returns the property for a message that expires after the time left.

@@ -108,7 +108,7 @@ func (in *Ingress) Take(ctx context.Context, p *packet.Packet, denied *refusal.E
 	ack := &Acknowledgement{Id: p.ID}
 	switch {
 	case p.Topic == convert.NoticeTopic:
-		in.Clock.Take(p)
+		in.Clock.onNotice(p, in.Out)
 	case denied != nil:
 		ack.Refusal = denied
 	case a.Trail != nil && a.Trail.HasLeft(in.Gate.Site.All()):
@@ -158,6 +158,7 @@ func (in *Ingress) publish(ctx context.Context, p *packet.Packet, a *Arrival) (r
 	in.Replies.adopt(p)
 	w := Write{Post: in.PostOf(p), Client: in.Client, Parent: a.parent}
 	if !in.deductTransit(&w.Post, a) {
+		in.Gate.Core.CountExpired()
 		return Sent{}, nil
 	}
 	w.Async = true // Do not wait for the disk or for replication here. The goroutine that sends PUBACK does that.
