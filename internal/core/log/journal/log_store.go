@@ -48,11 +48,11 @@ func (g *Log) Slots() int { return len(g.store.origins.slots) }
 // none.
 func (g *Log) OriginOf(publisher uint64) *Origin { return g.store.origins.byPublisher[publisher] }
 
-// HasEventsOf reports whether a matching publisher has sent this peer anything but transient messages
-// and internal records. It visits every origin.
-func (g *Log) HasEventsOf(matches func(*Origin) bool) bool {
+// HasEventsOf reports whether a publisher of the given name has sent this peer anything but transient
+// messages and internal records. It visits every origin.
+func (g *Log) HasEventsOf(name string) bool {
 	for o := range g.store.origins.all {
-		if o.Upto > o.records && matches(o) {
+		if o.Upto > o.records && o.Name == name {
 			return true
 		}
 	}

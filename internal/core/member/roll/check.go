@@ -67,7 +67,7 @@ func (r *Roster) distant(now time.Time) (list []distantPeer) {
 			continue
 		}
 		p := distantPeer{key: m.Topic, name: m.Name, listed: true, missing: m.Marked(), known: m.Written}
-		p.covered = r.isCovered(d, m)
+		p.covered = d.isCovered(m)
 		if p.covered && p.missing {
 			continue
 		}

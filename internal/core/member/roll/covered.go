@@ -3,8 +3,6 @@ package roll
 import (
 	"net/netip"
 	"slices"
-
-	"hearsay/internal/core/log/journal"
 )
 
 // A peer without a data folder is identified by its name. If it starts beside a machine that has a
@@ -17,29 +15,27 @@ import (
 
 // isCovered reports whether m has no data folder, and a namesake with a folder counts as running.
 //
-// A peer that has published events on another host is not covered until it stops cleanly. It is
-// probably another machine, which may be cut off with further events.
-func (r *Roster) isCovered(d *directory, m *Machine) bool {
+// A peer on another host is not covered until it stops cleanly. It may be another machine, which
+// publishes while it is cut off.
+func (d *directory) isCovered(m *Machine) bool {
 	if m.Folder || m.state == removed {
 		return false
 	}
-	isFromRun := func(o *journal.Origin) bool { return o.ID.ID() == m.Run }
 	return slices.ContainsFunc(d.byName[m.Name], func(namesake *Machine) bool {
-		if !namesake.Folder || namesake.isAbsent() {
-			return false
-		}
-		return m.state == stopped || isSameHost(m.Addr, namesake.Addr) || !r.peer.Log.HasEventsOf(isFromRun)
+		isRunning := namesake.Folder && !namesake.isAbsent()
+		return isRunning && (m.state == stopped || isSameHost(m.Addr, namesake.Addr))
 	})
 }
 
 // isObsolete reports whether this machine must delete m, although m is not one of its own records.
 func (r *Roster) isObsolete(d *directory, m *Machine) bool {
 	isOwnName := r.own.Folder && m.Name == r.peer.Name
-	return m.superseded || isOwnName && m.isAbsent() && r.isCovered(d, m)
+	return m.superseded || isOwnName && m.isAbsent() && d.isCovered(m)
 }
 
 func isSameHost(a, b string) bool {
 	first, errFirst := netip.ParseAddrPort(a)
 	second, errSecond := netip.ParseAddrPort(b)
-	return errFirst == nil && errSecond == nil && first.Addr() == second.Addr()
+	areKnown := errFirst == nil && errSecond == nil && !first.Addr().IsUnspecified()
+	return areKnown && first.Addr() == second.Addr()
 }

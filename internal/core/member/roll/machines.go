@@ -198,7 +198,7 @@ func sortByName(list []Machine) []Machine {
 // It omits machines that joined later, because they did not receive the request, and covered records.
 func (r *Roster) Missing(now, asked time.Time, answered Runs) []Machine {
 	d := r.directory(now)
-	return slices.DeleteFunc(r.unanswered(now, asked, answered), func(m Machine) bool { return r.isCovered(d, &m) })
+	return slices.DeleteFunc(r.unanswered(now, asked, answered), func(m Machine) bool { return d.isCovered(&m) })
 }
 
 // unanswered is like Missing, but includes covered records.

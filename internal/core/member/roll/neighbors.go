@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/wire"
 )
 
@@ -149,9 +148,7 @@ func (r *Roster) stillVanished(now time.Time) []vanished {
 
 // hasPublished reports whether this peer has events of a program with the given name. One that has
 // published none probably only reads, so its absence fails no read.
-func (r *Roster) hasPublished(name string) bool {
-	return r.peer.Log.HasEventsOf(func(o *journal.Origin) bool { return o.Name == name })
-}
+func (r *Roster) hasPublished(name string) bool { return r.peer.Log.HasEventsOf(name) }
 
 // HasVanished reports whether name belongs to a former neighbor without a record that still counts.
 func (r *Roster) HasVanished(now time.Time, name string) bool {

@@ -49,8 +49,7 @@ type Record struct {
 	// Folder is true if the machine has a data folder. A stored record of a release up to 0.8.0 lacks the field.
 	Folder bool `json:"folder,omitempty"`
 	// FolderID identifies the data folder, and Run is the peer's ID in the run that the record describes. Both are empty
-	// without a folder, except that a marked record names its run.
-	// Releases up to 0.11.0 do not write them, and drop them when they mark a record.
+	// without a folder. Releases up to 0.11.0 do not write them, and drop them when they mark a record.
 	FolderID string  `json:"folder_id,omitempty"`
 	Run      wire.ID `json:"run,omitempty"`
 }

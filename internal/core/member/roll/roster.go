@@ -242,7 +242,7 @@ func (r *Roster) mark(now time.Time, result *Result) {
 	for _, m := range r.unmarked(now, result.CalledAt, result.Answered) {
 		marked, ttl := m.Mark(now.Sub(result.DoubtedAt), r.peer.Retain)
 		marked.Dated = result.Prompt && seen[m.Topic]
-		if m.Folder && m.FolderID == "" { // Without a folder, isCovered needs the run.
+		if m.FolderID == "" {
 			marked.Run = ""
 		}
 		post := recordPost(m.Topic, marked.Text())

@@ -30,7 +30,7 @@ func (r *Roster) Stopped(now time.Time, except Runs) (list []Machine) {
 	d := r.directory(now)
 	skipped := d.findAll(except)
 	for _, m := range d.machines {
-		if m.state == stopped && !skipped[m.Topic] && !r.isOwn(m) && !r.isCovered(d, m) {
+		if m.state == stopped && !skipped[m.Topic] && !r.isOwn(m) && !d.isCovered(m) {
 			list = append(list, *m)
 		}
 	}
