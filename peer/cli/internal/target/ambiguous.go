@@ -70,6 +70,10 @@ func (t Peer) runningService(own api.Local) (service choice, running bool) {
 	if socketErr == nil {
 		return service, true
 	}
+	_, hasOtherSocket := variables["PEER_SOCKET"]
+	if socket.Dead(socketErr) && !hasOtherSocket {
+		return service, false // Another program may have its port.
+	}
 	if errors.Is(socketErr, fs.ErrPermission) {
 		service.flags += " (as root, or as a member of the group hearsay)"
 	}

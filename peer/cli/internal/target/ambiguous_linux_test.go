@@ -152,6 +152,21 @@ func TestTheSocketAndThePortOfAStoppedServiceAreNoCandidate(t *testing.T) {
 	}
 }
 
+func TestAnotherProgramAtThePortOfAStoppedServiceIsNoCandidate(t *testing.T) {
+	port := "PEER_HTTP=" + clitest.ListenForAPI(t)
+	withShortPaths(t, port)
+	own, _ := startOwn(t, "own")
+	if found, err := (Peer{}).find(); err != nil || found.Socket != own {
+		t.Errorf("the search has found %+v (%v)", found, err)
+	}
+
+	withShortPaths(t, port+"\nPEER_SOCKET=none") // Only its port can show that this service runs.
+	startOwn(t, "own")
+	if _, err := (Peer{}).find(); !errors.Is(err, errAmbiguous) {
+		t.Errorf("beside a service without a socket, the search has ended with %v", err)
+	}
+}
+
 // wantAt checks that the locator returns to the given socket.
 func wantAt(t *testing.T, l *Locator, path string) {
 	t.Helper()
