@@ -55,7 +55,7 @@ func (c *AskCmd) Run(s *iostreams.Streams) error {
 	refusal, refused := errors.AsType[*api.Refusal](err)
 	unexplained := refused && refusal.Status == http.StatusGatewayTimeout && !saysWhyAlone(err)
 	if err == nil && !c.bridged || unexplained {
-		alone.Warn(client, s, "only its own responders can answer")
+		alone.Warn(client, s, "only its own responders can answer, or those beyond a bridge")
 	}
 	// Print the trace URL to stderr. Standard output must have only the replies, even if a script inherits PEER_JAEGER.
 	if c.Jaeger != "" && trace != "" {
