@@ -69,12 +69,13 @@ func (s shop) failAndReplay(filter, count string) {
 	s.run(strings.Replace(recipe(s.t, "Replay dead letters")[0], "--timeout 5s", "--until now", 1))
 }
 
-// firstBlockWith returns the first block of commands in a guide that has text.
+// firstBlockWith returns the first block of commands in a guide that has text. It uses the test's
+// peer in place of the service.
 func firstBlockWith(t *testing.T, guide, text string) string {
 	t.Helper()
 	for _, block := range guideBlock.FindAllStringSubmatch(read(t, "docs/guides/"+guide), -1) {
 		if strings.Contains(block[3], text) {
-			return block[3]
+			return strings.ReplaceAll(block[3], "/run/hearsay/peer.sock", `"$PEER_SOCKET"`)
 		}
 	}
 	t.Fatalf("no commands in %s have %q", guide, text)
