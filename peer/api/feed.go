@@ -43,8 +43,9 @@ type Line struct {
 	Incomplete string `json:"incomplete,omitempty"`
 	Warning    string `json:"warning,omitempty"`
 	// Stopped is set in the line that has End. It names the machines that were stopped during the time
-	// range: see [node.Subscription.Stopped]. It does not make the read incomplete.
-	Stopped []string `json:"stopped,omitempty"`
+	// range: see [node.Subscription.Stopped]. It does not make the read incomplete. It is nil if there
+	// are none. A pointer keeps lines comparable.
+	Stopped *[]string `json:"stopped,omitempty"`
 	// State reports a change in the peer's connectivity: it has no neighbor, is catching up with
 	// its neighbors, or has caught up again. See [node.Node.WatchState].
 	State node.LogState `json:"state,omitempty"`

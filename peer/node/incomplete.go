@@ -51,7 +51,10 @@ func (s *Subscription) noteIncomplete(cause lack.Cause) {
 func (s *Subscription) Stopped() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.Clone(s.stopped)
+	if s.stopped == nil {
+		return nil
+	}
+	return slices.Clone(*s.stopped)
 }
 
 // noteStopped stores the names that Stopped returns. It runs on the event loop.
@@ -59,7 +62,7 @@ func (s *Subscription) noteStopped() {
 	names := s.reading.roster.StoppedBy(s.reading.shell.Mesh.Log().Now(), s.reader.End())
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.stopped = names
+	s.stopped = &names
 }
 
 func (r *reading) explainIncomplete(cause lack.Cause, absent lack.Absent) Warning {

@@ -38,8 +38,8 @@ type completeness struct {
 // unless the reason becomes the read's error. Only the first reason is kept, and the first hole.
 // Stopped machines are only logged.
 func (c *completeness) note(line *api.Line) {
-	if len(line.Stopped) > 0 {
-		c.log.Info(stoppedNote, "stopped", strings.Join(line.Stopped, ", "))
+	if line.Stopped != nil {
+		c.log.Info(stoppedNote, "stopped", strings.Join(*line.Stopped, ", "))
 	}
 	cause := lack.Cause(line.Incomplete)
 	isNews := c.warning == "" || c.hole == "" && cause.IsFault()
