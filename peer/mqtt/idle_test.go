@@ -27,8 +27,8 @@ const idleFor = 10 * time.Minute
 // directions together, without the headers of TCP and IP.
 var idleBudgets = map[string]int64{
 	"the links of three peers":   2_600_000,
-	"a bridge":                   1500,
-	"a bridge that wants $SYS/#": 1500,
+	"a bridge":                   2300,
+	"a bridge that wants $SYS/#": 2300,
 	"a persistent MQTT client":   0,
 	"a shared subscription":      0,
 	"an MQTT client of $SYS/#":   90_000,

@@ -52,7 +52,7 @@ func (c *client) handle(p *packet.Packet) error {
 	case packet.Pingreq:
 		c.answer(&packet.Packet{Type: packet.Pingresp}, nil)
 		if f := c.outbound.farEnd; f != nil {
-			f.Clock.AddNotice(&c.out)
+			f.Clock.OnPing(&c.out)
 		}
 	case packet.Disconnect:
 		return c.onDisconnect(p)

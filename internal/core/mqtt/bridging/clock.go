@@ -19,6 +19,12 @@ const (
 	// maxSlowAnswers limits the slow readings that one end answers in a connection. On a line that
 	// stays slow, only the pings carry readings after that.
 	maxSlowAnswers = 8
+	// busyFor is how long each ping carries a reading, after the connection has begun or has carried a
+	// message with a TTL.
+	busyFor = time.Minute
+	// idleReadingEvery is how often a ping carries one otherwise, since a line may be paid by the byte.
+	// Clocks that differ by 100 ppm drift apart by 60 ms in that time.
+	idleReadingEvery = 10 * time.Minute
 )
 
 // Clock converts the times of the other end of one connection, by the rule that links have. Each
@@ -46,6 +52,25 @@ type Clock struct {
 	settled     bool // settled is true once a reading has had a quick round trip.
 	slowAnswers int  // slowAnswers counts the slow readings that were to be answered.
 	answerDue   bool // answerDue is true if the last reading was to be answered.
+
+	usedAt   time.Duration // usedAt is when a message with a TTL last crossed, in either direction.
+	pingedAt time.Duration // pingedAt is when a ping last carried a reading.
+}
+
+// Ping reports whether a ping that is sent or answered at the time now is to carry a reading.
+func (c *Clock) Ping(now time.Duration) bool {
+	isIdle := now-c.usedAt > busyFor
+	if isIdle && now-c.pingedAt < idleReadingEvery {
+		return false
+	}
+	c.pingedAt = now
+	return true
+}
+
+// Expiry returns the expiry to state for a message that has the time left.
+func (c *Clock) Expiry(now, left time.Duration) string {
+	c.usedAt = now
+	return FormatTime(now + left)
 }
 
 // Reading returns the reading to send at the time now.
@@ -98,8 +123,9 @@ func (c *Clock) planAnswer(quick bool) {
 func (c *Clock) AnswerDue() bool { return c.answerDue }
 
 // TimeLeft returns how long it is at least from now until expiry, which the other end has written
-// with FormatTime. The second result is false if that is unknown.
+// with Expiry. The second result is false if that is unknown.
 func (c *Clock) TimeLeft(now time.Duration, expiry string) (left time.Duration, known bool) {
+	c.usedAt = now
 	if !c.hasOffset {
 		return 0, false
 	}

@@ -119,3 +119,23 @@ func TestAnInvalidTimeIsIgnored(t *testing.T) {
 		}
 	}
 }
+
+func TestPingsCarryReadingsSeldomUnlessMessagesExpire(t *testing.T) {
+	var c Clock
+	var now time.Duration
+	readingsIn := func(span time.Duration) (count int) {
+		for end := now + span; now < end; {
+			now += 10 * time.Second
+			if c.Ping(now) {
+				count++
+			}
+		}
+		return count
+	}
+	for _, use := range []func(){func() {}, func() { c.Expiry(now, time.Second) }, func() { c.TimeLeft(now, "1") }} {
+		use()
+		if busy, idle := readingsIn(time.Minute), readingsIn(time.Hour); busy != 6 || idle != 6 {
+			t.Errorf("%d readings in the first minute, and %d in the next hour, want 6 each", busy, idle)
+		}
+	}
+}

@@ -174,7 +174,7 @@ func (c *bridgeConnection) ping() {
 	case c.pings <- time.Now():
 	default:
 	}
-	c.line.Clock.AddNotice(&c.out)
+	c.line.Clock.OnPing(&c.out)
 	c.write(&packet.Packet{Type: packet.Pingreq})
 }
 

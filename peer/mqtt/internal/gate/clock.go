@@ -13,7 +13,7 @@ import (
 
 // Clock makes the time that a message spends in one bridge connection count toward its time to
 // live. The ends exchange readings in CONNECT and CONNACK, then in notices until a round trip has
-// been quick (see bridging.Clock), and with each ping.
+// been quick (see bridging.Clock), and with some pings.
 //
 // A connection to another broker, or to a peer of 0.12.0 or earlier, has a nil Clock, whose methods
 // do nothing. Any goroutine may call the methods.
@@ -59,6 +59,19 @@ func (c *Clock) AddNotice(out *transport.Output) {
 	}
 }
 
+// OnPing buffers a notice with a reading, if the present ping is to carry one. The caller must flush out.
+func (c *Clock) OnPing(out *transport.Output) {
+	if c != nil && c.ping() {
+		c.AddNotice(out)
+	}
+}
+
+func (c *Clock) ping() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.state.Ping(c.elapsed())
+}
+
 // Take handles the reading in a packet that has just arrived, and reports whether there is one.
 func (c *Clock) Take(p *packet.Packet) bool {
 	if c == nil {
@@ -85,7 +98,9 @@ func (c *Clock) answerDue() bool {
 
 // expiry returns the property for a message that expires after the time left.
 func (c *Clock) expiry(left time.Duration) packet.Property {
-	return convert.UserProperty(convert.ExpiresProperty, bridging.FormatTime(c.elapsed()+left))
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return convert.UserProperty(convert.ExpiresProperty, c.state.Expiry(c.elapsed(), left))
 }
 
 // timeLeft returns the time until the expiry that the other end has stated, if that is known.
