@@ -76,5 +76,5 @@ func (r *Reader) expectsByDoubt(m *readUpTo, published time.Duration) bool {
 	}
 	estimate := published - m.origin.lastHeld
 	redated := !r.owed(m, estimate) || planted.On(planted.DoubtAllDates)
-	return redated || r.loss.HasUnknownStartFor(published)
+	return redated || r.loss.HasUnknownStartFor(estimate)
 }

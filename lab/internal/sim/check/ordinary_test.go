@@ -99,3 +99,22 @@ func TestAStoppedMachineThatReturnsAndVanishesIsMissing(t *testing.T) {
 		t.Errorf("the read succeeds:\n%s", account)
 	}
 }
+
+// Peer 2 cannot place the reader's position, so the reader expects messages of any age. The downtime of peer 1 has moved the
+// dates of its evicted messages past the reader's start, although they are older.
+func TestHeldMessagesFromBeforeAReaderAreNoKnownLoss(t *testing.T) {
+	account := accountOf(t, `peers 2
+		ordinary yes
+		keeps 1 1MiB/168h0m0s
+		0s start 1
+		1s send 1 count 80 every 50ms size 16KiB
+		21s stop 1
+		22s start 2
+		22s read 2 reader 1
+		22s blackout 2
+		23s start 2
+		6m end`)
+	if !strings.Contains(account, "warns reader-1: gone") || strings.Contains(account, "known loss") {
+		t.Errorf("the reader must get a gap, and no count:\n%s", account)
+	}
+}
