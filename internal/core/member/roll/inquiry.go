@@ -98,9 +98,11 @@ func (r *Roster) keepersOf(now time.Time, x loss.Expected) []*Machine {
 	d := r.directory(now)
 	keepers := d.machines
 	wasRemoved := func(removal Removal) bool { return removal.At >= x.Published }
-	if name := r.machineOf(x); len(d.allByName[name]) > 0 {
+	switch name := r.machineOf(x); {
+	case len(d.byName[name]) > 0:
 		keepers = d.byName[name]
-	} else if !r.peer.Log.Evidence().OnlyFolders() || r.HasLostStranger() || slices.ContainsFunc(r.Removals(now), wasRemoved) {
+	case len(d.allByName[name]) > 0: // The publisher's folder may have another name now.
+	case !r.peer.Log.Evidence().OnlyFolders(), r.HasLostStranger(), slices.ContainsFunc(r.Removals(now), wasRemoved):
 		return nil
 	}
 	if slices.ContainsFunc(keepers, func(m *Machine) bool { return !m.Folder }) {

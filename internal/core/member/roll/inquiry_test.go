@@ -35,7 +35,8 @@ func TestAnInquiryEndsTheWaitOnlyForAMessageThatNoFolderHas(t *testing.T) {
 		"another machine has it":        {func(s *inquirySite) { s.answers["relay"].Marks = []mark{{Publisher: id, Seq: 2}} }, false},
 		"the till does not answer":      {func(s *inquirySite) { delete(s.answers, "till") }, false},
 		"the till is missing":           {func(s *inquirySite) { s.records["till"].AwayMS = 1 }, false},
-		"the till was removed":          {func(s *inquirySite) { s.records["till"] = nil }, false},
+		"the till was removed":          {func(s *inquirySite) { s.records["till"] = nil; delete(s.answers, "till") }, false},
+		"the till was renamed":          {func(s *inquirySite) { s.rename("till", "till-2") }, true},
 		"the till has no folder":        {func(s *inquirySite) { s.records["till"].Folder = false }, false},
 		"the till has a new disk":       {func(s *inquirySite) { s.answers["till"].Runs = nil }, false},
 		"the till has an older copy":    {func(s *inquirySite) { s.answers["till"].Runs = []wire.ID{runOf("earlier")} }, false},
@@ -58,6 +59,13 @@ func TestAnInquiryEndsTheWaitOnlyForAMessageThatNoFolderHas(t *testing.T) {
 			}
 		})
 	}
+}
+
+func (s *inquirySite) rename(old, name string) {
+	s.records[old] = nil
+	s.records[name] = folderOf(name)
+	s.answers[name] = s.answers[old]
+	delete(s.answers, old)
 }
 
 // run lets the office inquire for as long as a read would wait.
