@@ -45,6 +45,8 @@ type Host struct {
 	id        wire.ID
 	origin    wire.Origin // of this run's messages
 
+	mayLackRecord bool // See nextName.
+
 	options Options
 	turns   int   // how many turns are in progress; an observer can start one within another
 	wakeAt  int64 // of the earliest evWake in the queue; 0 is none
@@ -220,7 +222,7 @@ func (h *Host) Start() {
 	h.startError = h.clockError
 	rng := rand.New(rand.NewPCG(w.cfg.Seed+uint64(h.run)<<32, uint64(h.Number)))
 	h.id = wire.NewID(rng)
-	h.peerName = cmp.Or(h.givenName, h.Name)
+	h.peerName = h.nextName()
 	c := mesh.Config{
 		ID: h.id, Epoch: epochOf(uint64(h.run), h.isVisitor()), Name: h.peerName, Port: h.Addr().Port(),
 		Join:   w.cfg.Join || h.options.Join != nil,

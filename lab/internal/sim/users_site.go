@@ -65,6 +65,7 @@ func (h *Host) noteCrash() {
 	}
 	if u := h.w.users; u != nil && u.stations[h] != nil {
 		u.stations[h].record.Crash()
+		h.noteRecord()
 		for _, r := range u.namedAt(h) {
 			r.run.crashed = true
 		}
