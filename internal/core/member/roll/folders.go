@@ -30,8 +30,9 @@ func (r *Roster) HasLostStranger() bool {
 
 // IsDistantFolder reports whether a machine with a data folder is reachable only through other peers.
 func (r *Roster) IsDistantFolder(now time.Time, name string) bool {
-	isPresentFolder := func(m *Machine) bool { return m.Folder && !m.isAbsent() }
-	return !r.isNear(name) && slices.ContainsFunc(r.directory(now).byName[name], isPresentFolder)
+	near := r.near(now)
+	isDistant := func(m *Machine) bool { return m.Folder && !m.isAbsent() && !near[m.Topic] }
+	return slices.ContainsFunc(r.directory(now).byName[name], isDistant)
 }
 
 // Knows reports whether the roster has any information on a machine, even that it was removed. A
