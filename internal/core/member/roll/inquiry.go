@@ -98,11 +98,13 @@ func (r *Roster) keepersOf(now time.Time, x loss.Expected) []*Machine {
 	d := r.directory(now)
 	keepers := d.machines
 	wasRemoved := func(removal Removal) bool { return removal.At >= x.Published }
-	switch name := r.machineOf(x); {
-	case len(d.byName[name]) > 0:
-		keepers = d.byName[name]
-	case len(d.allByName[name]) > 0: // The publisher's folder may have another name now.
-	case !r.peer.Log.Evidence().OnlyFolders(), r.HasLostStranger(), slices.ContainsFunc(r.Removals(now), wasRemoved):
+	if name := r.machineOf(x); len(d.allByName[name]) > 0 {
+		// The folder that has had the run says so. It may have another name now, and a retired namesake must not delay it.
+		if len(d.byName[name]) > 0 {
+			keepers = d.byName[name]
+		}
+		keepers = slices.DeleteFunc(slices.Clone(keepers), func(m *Machine) bool { return m.state == stopped })
+	} else if !r.peer.Log.Evidence().OnlyFolders() || r.HasLostStranger() || slices.ContainsFunc(r.Removals(now), wasRemoved) {
 		return nil
 	}
 	if slices.ContainsFunc(keepers, func(m *Machine) bool { return !m.Folder }) {
