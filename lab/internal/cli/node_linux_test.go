@@ -78,31 +78,40 @@ func wantFailure(t *testing.T, file, node, name, reason string) (folder string) 
 	return folder
 }
 
+// exercise names a node that fails an exercise at the given bar, and the one that solves it.
+type exercise struct{ name, before, solution, bar, reason string }
+
+func (e exercise) check(t *testing.T) {
+	a := wantFailure(t, e.name, pythonNode(t, e.before), e.bar, e.reason)
+	b := wantPass(t, e.name, pythonNode(t, e.solution))
+	_, out, _ := command(t, "compare", a, b)
+	for _, text := range []string{"A fails " + e.bar, "better", "messages_per_broadcast"} {
+		if !strings.Contains(out, text) {
+			t.Errorf("the comparison lacks %q:\n%s", text, out)
+		}
+	}
+}
+
 func TestNodeExercisesEachNeedTheNextSolution(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
-	for _, c := range []struct{ exercise, before, solution, bar, reason string }{
+	for _, e := range []exercise{
 		{"1-one", "Node", "Keep", "lost", "its read does not list the value"},
 		{"2-many", "Keep", "Flood", "lost", "no message has brought it"},
 		{"3-partition", "Flood", "Retry", "lost", "does not redeliver them; send each value again until it is acknowledged"},
-		{"4-few-messages", "Retry", "Batch", "messages", "for 500 broadcasts"},
 		{"5-crash", "Batch", "Recover", "lost", "it started again with no memory"},
 	} {
-		t.Run(c.exercise, func(t *testing.T) {
-			if c.bar == "messages" {
-				nightly.Only(t) // batches are only full if the machine keeps up with 100 broadcasts a second
-			}
+		t.Run(e.name, func(t *testing.T) {
 			t.Parallel()
-			a := wantFailure(t, c.exercise, pythonNode(t, c.before), c.bar, c.reason)
-			b := wantPass(t, c.exercise, pythonNode(t, c.solution))
-			_, out, _ := command(t, "compare", a, b)
-			for _, text := range []string{"A fails " + c.bar, "better", "messages_per_broadcast"} {
-				if !strings.Contains(out, text) {
-					t.Errorf("the comparison lacks %q:\n%s", text, out)
-				}
-			}
+			e.check(t)
 		})
 	}
+}
+
+// Batches are only full if the machine keeps up with 100 broadcasts a second. So .ci/test runs this test alone, by its name.
+func TestNodeExercisesNeedBatchesAtFullRate(t *testing.T) {
+	nightly.Only(t)
+	exercise{"4-few-messages", "Retry", "Batch", "messages", "for 500 broadcasts"}.check(t)
 }
 
 func TestNodeStarterInGoNeedsOneLineForTheFirstExercise(t *testing.T) {
