@@ -13,6 +13,7 @@ import (
 	"runtime"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -28,17 +29,18 @@ import (
 	"hearsay/lab/internal/kit/otlp"
 	"hearsay/lab/internal/kit/proxy"
 	"hearsay/peer/cli/hook"
+	"hearsay/peer/node"
 )
 
 // threeContainers is a fleet whose faults only become events.
 type threeContainers struct {
 	Fleet
 	hub  fleet.Hub
-	down bool // The first container does not run.
+	down atomic.Bool // The first container does not run.
 }
 
 func (c *threeContainers) Peers() []Peer {
-	return []Peer{{Number: 1, Name: "a", Alive: !c.down}, {Number: 2, Name: "b", Alive: true}, {Number: 3, Name: "c", Alive: true}}
+	return []Peer{{Number: 1, Name: "a", Alive: !c.down.Load()}, {Number: 2, Name: "b", Alive: true}, {Number: 3, Name: "c", Alive: true}}
 }
 func (*threeContainers) Engine() string                        { return "docker" }
 func (*threeContainers) Now() time.Time                        { return time.Now() }
@@ -47,6 +49,11 @@ func (*threeContainers) Close() error                          { return nil }
 func (c *threeContainers) Watch(f func(Event)) (cancel func()) { return c.hub.Watch(f) }
 func (*threeContainers) Sleep(ctx context.Context, d time.Duration) error {
 	return fleet.WallClock{}.Sleep(ctx, d)
+}
+
+// Status is called by the watch, once a test has run for a moment.
+func (*threeContainers) Status(context.Context, int) (*node.Status, error) {
+	return nil, errors.ErrUnsupported
 }
 
 func (c *threeContainers) Do(_ context.Context, f Fault) error {
@@ -290,7 +297,7 @@ func TestAnEndpointThatReachesNothingFailsTheTestIfItsContainerRan(t *testing.T)
 		want          string
 	}{{false, false, "it must listen at that port"}, {true, false, "^$"}, {true, true, `call m.Restart\(1\) first`}} {
 		p := newPathTest(t)
-		p.m.Fleet.(*threeContainers).down = c.down
+		p.m.Fleet.(*threeContainers).down.Store(c.down)
 		require.NoError(t, p.server.Close())
 		e := p.endpoint(1)
 		if c.faulted {
