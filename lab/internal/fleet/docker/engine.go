@@ -53,7 +53,8 @@ func dial(ctx context.Context, within time.Duration) (*client.Client, error) {
 func connect(ctx context.Context, cfg Config, within time.Duration) (*Fleet, error) {
 	docker, err := dial(ctx, within)
 	if err != nil {
-		return nil, fleet.Cannot("no Docker engine answers (%w): start it, choose one with DOCKER_HOST or `docker context use`, or use --engine local", err)
+		return nil, fleet.Cannot("no Docker engine answers (%w): start it, join the group docker if permission is denied, "+
+			"choose a unix:// or tcp:// address with DOCKER_HOST or `docker context use`, or use --engine local", err)
 	}
 	host, _ := os.Hostname()
 	f := &Fleet{cfg: cfg, docker: docker, stop: func() {}, labels: map[string]string{

@@ -52,8 +52,8 @@ func checkSocket(path string) error {
 	case info.IsDir():
 		found = "a folder, which the engine creates if the path does not exist"
 	}
-	return fmt.Errorf("it has no Docker socket, because LAB_SOCKET names %s; set it to the path that "+
-		"`docker context inspect` shows after unix://, which for rootless Docker is $XDG_RUNTIME_DIR/docker.sock, "+
+	return fmt.Errorf("it has no Docker socket, because LAB_SOCKET names %s; set it to the socket's path on the machine "+
+		"or virtual machine that runs the engine, which for rootless Docker is $XDG_RUNTIME_DIR/docker.sock, "+
 		"and run `docker compose up -d --wait lab`", found)
 }
 
