@@ -36,6 +36,8 @@ const (
 	allowedNoise = 1.15
 	// alarmDays is for how long a wrong clock may cause false alarms: peers keep their evidence for two retention times.
 	alarmDays = 14
+	// repairDays is how long the operator takes to act on the warning that the clock is far behind the folder.
+	repairDays = 3
 	// The files of values grow until they exceed twice the table by 2 MiB, and are then rewritten.
 	valueFilesSlack = 2<<20 + 64<<10
 )
@@ -88,7 +90,8 @@ type shop struct {
 	member       *Member
 	taken        int // How many jobs the member has taken and not acknowledged.
 
-	clockWrongOn int // The last day on which a clock was wrong.
+	clockWrongOn int   // The last day on which a clock was wrong.
+	misdated     *Host // Its folder has dates that its clock will not reach for a long time.
 	sizes        shopSizes
 	limits       map[string]uint64
 }
@@ -196,6 +199,14 @@ func (s *shop) close(x trouble) {
 	s.w.Heal()
 	if x.wrongAt != nil {
 		x.wrongAt.SetClock(0)
+	}
+	if x.wrongBy > shopRetain {
+		s.misdated = x.wrongAt
+	}
+	if h := s.misdated; h != nil && s.day == s.clockWrongOn+repairDays {
+		// Downtime no longer ages its messages, so the operator gives it an empty folder, as docs/reference/storage.md says.
+		*h.disk = disk{rng: h.disk.rng, ordered: h.disk.ordered}
+		s.misdated = nil
 	}
 }
 
