@@ -13,8 +13,9 @@ import (
 // that asks how far each peer has got with those publishers.
 //
 // An acknowledged message is in the folder of its publisher, or of the machine that took it from a sender. If
-// that machine has answered, and no peer has more than the caller, the message is void (package loss). The publisher's
-// folder must have had the publisher's run: a new disk or an older copy says nothing of what was acknowledged.
+// no peer has more than the caller, the message is void (package loss). The publisher's folder must have had the
+// publisher's run: a new disk or an older copy says nothing of what was acknowledged. But a snapshot from the middle
+// of that run looks like a crash. So each other machine that may have saved the message must answer too.
 
 const (
 	// inquireEvery is the interval between inquiries, and how long a message must have been missing. Two
@@ -92,25 +93,32 @@ func (r *Roster) findWanted(now time.Time) (wanted []loss.Expected) {
 	return wanted[:min(len(wanted), maxWanted)]
 }
 
-// keepersOf returns the machines of which one has x in its folder if x was acknowledged. It returns nil if
-// x may have been acknowledged by a peer without a folder, or by one that is not on the roster.
-func (r *Roster) keepersOf(now time.Time, x loss.Expected) []*Machine {
-	d := r.directory(now)
-	keepers := d.machines
+// keepersOf returns the machines whose folders may have x. It returns nil if x may have been acknowledged by a
+// peer without a folder, or by one that is not on the roster.
+func (r *Roster) keepersOf(now time.Time, x loss.Expected) (keepers []*Machine) {
+	d, name := r.directory(now), r.machineOf(x)
+	isNamed := len(d.allByName[name]) > 0
 	wasRemoved := func(removal Removal) bool { return removal.At >= x.Published }
-	if name := r.machineOf(x); len(d.allByName[name]) > 0 {
-		// The folder that has had the run says so. It may have another name now, and a retired namesake must not delay it.
-		if len(d.byName[name]) > 0 {
-			keepers = d.byName[name]
-		}
-		keepers = slices.DeleteFunc(slices.Clone(keepers), func(m *Machine) bool { return m.state == stopped })
-	} else if !r.peer.Log.Evidence().OnlyFolders() || r.HasLostStranger() || slices.ContainsFunc(r.Removals(now), wasRemoved) {
+	if !isNamed && (!r.peer.Log.Evidence().OnlyFolders() || r.HasLostStranger() || slices.ContainsFunc(r.Removals(now), wasRemoved)) {
 		return nil
 	}
-	if slices.ContainsFunc(keepers, func(m *Machine) bool { return !m.Folder }) {
-		return nil
+	for _, m := range d.machines {
+		switch {
+		case r.hadStopped(m, x):
+		case m.Folder:
+			keepers = append(keepers, m)
+		case !isNamed || m.Name == name:
+			return nil
+		}
 	}
 	return keepers
+}
+
+// hadStopped reports whether m was stopped before x was published. The date of x may be too late, so the
+// publisher's last message that has arrived decides.
+func (r *Roster) hadStopped(m *Machine, x loss.Expected) bool {
+	o := r.peer.Log.OriginOf(x.Publisher)
+	return m.state == stopped && o != nil && o.Upto > 0 && m.Written.Sub(r.started) < o.EstimatedPublished()-unnoticedFor
 }
 
 // machineOf returns the name of the peer that has published x. It is empty if this peer does not know it,

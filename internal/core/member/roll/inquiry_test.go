@@ -30,7 +30,7 @@ func TestAnInquiryEndsTheWaitOnlyForAMessageThatNoFolderHas(t *testing.T) {
 		wantVoid bool
 	}{
 		"nobody has it":                 {func(*inquirySite) {}, true},
-		"another machine is missing":    {func(s *inquirySite) { s.records["relay"].AwayMS = 1; delete(s.answers, "relay") }, true},
+		"another machine is missing":    {func(s *inquirySite) { s.records["relay"].AwayMS = 1; delete(s.answers, "relay") }, false},
 		"the till has it":               {func(s *inquirySite) { s.answers["till"].Marks = []mark{{Publisher: id, Seq: 2}} }, false},
 		"another machine has it":        {func(s *inquirySite) { s.answers["relay"].Marks = []mark{{Publisher: id, Seq: 2}} }, false},
 		"the till does not answer":      {func(s *inquirySite) { delete(s.answers, "till") }, false},
