@@ -149,13 +149,13 @@ func (b *backfill) followMachines(o *origin) {
 // Even a reachable machine may be behind a slow line, and have much else to send first. So if a
 // neighbor offers the messages, or their publisher is reachable through other peers and has a data
 // folder, we wait until no backfill has arrived for ten minutes (maxWait). If the publisher lacks
-// the messages too, it gives up first, and its GAP frame reaches us.
+// the messages too, it gives up first, and its GAP frame reaches us. So it must not wait for a namesake.
 func (b *backfill) awaitsMachine(o *origin, h *journal.Hole) bool {
 	if b.site == nil || !b.policy().keepsForDays || !b.mayOutlast(o, h) {
 		return false
 	}
 	until := o.backfill.awaitedUntil
-	if b.claimed(o, h) || b.site.IsDistantFolder(b.when(b.now), o.Name) {
+	if b.claimed(o, h) || !o.Local && b.site.IsDistantFolder(b.when(b.now), o.Name) {
 		until = max(until, o.waitsSince(h), b.cameAt) + maxWait
 	}
 	return b.now < until
