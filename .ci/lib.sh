@@ -23,7 +23,7 @@ last_release=${releases[${#releases[@]} - 1]}
 nightly() { [ "${HEARSAY_NIGHTLY:-}" = 1 ]; }
 
 # The checks come in groups, each of which is a job of the workflows. README.md has their table.
-groups=(checks simulations race browser tests models programs containers scenarios)
+groups=(checks simulations race browser tests models programs releases containers scenarios)
 nightly_groups=(platforms wide ordinary large race-others install mutants mutants-others speed wine newcomer clusters)
 ! nightly || groups+=("${nightly_groups[@]}")
 

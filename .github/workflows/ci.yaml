@@ -44,7 +44,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        group: [checks, simulations, race, browser, tests, models, programs, containers, scenarios]   # all those of a landing
+        group: [checks, simulations, race, browser, tests, models, programs, releases, containers, scenarios]   # all those of a landing
     runs-on: ubuntu-24.04   # pinned, since the findings of shellcheck differ by version
     timeout-minutes: 30
     steps:

@@ -15,7 +15,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        group: [checks, simulations, race, browser, tests, models, programs, containers, scenarios,   # all those of .ci/run
+        group: [checks, simulations, race, browser, tests, models, programs, releases, containers, scenarios,   # all those of .ci/run
           platforms, wide, ordinary, large, race-others, install, mutants, mutants-others, speed, wine, newcomer, clusters]
     runs-on: ubuntu-24.04   # pinned, since the findings of shellcheck differ by version
     timeout-minutes: 60
