@@ -18,6 +18,8 @@ type inquirySite struct {
 	records map[string]*Record
 	answers map[string]*answer // The machines that answer, and what they add to the question.
 	isOld   bool               // The answers come from release 0.12.0.
+	// relayStopped is when the relay was stopped, relative to message 1. It is zero if the relay runs.
+	relayStopped time.Duration
 }
 
 func TestAnInquiryEndsTheWaitOnlyForAMessageThatNoFolderHas(t *testing.T) {
@@ -31,6 +33,8 @@ func TestAnInquiryEndsTheWaitOnlyForAMessageThatNoFolderHas(t *testing.T) {
 	}{
 		"nobody has it":                 {func(*inquirySite) {}, true},
 		"another machine is missing":    {func(s *inquirySite) { s.records["relay"].AwayMS = 1; delete(s.answers, "relay") }, false},
+		"another had stopped before":    {func(s *inquirySite) { s.stopRelay(-time.Minute) }, true},
+		"another had just stopped":      {func(s *inquirySite) { s.stopRelay(-time.Second) }, false},
 		"the till has it":               {func(s *inquirySite) { s.answers["till"].Marks = []mark{{Publisher: id, Seq: 2}} }, false},
 		"another machine has it":        {func(s *inquirySite) { s.answers["relay"].Marks = []mark{{Publisher: id, Seq: 2}} }, false},
 		"the till does not answer":      {func(s *inquirySite) { delete(s.answers, "till") }, false},
@@ -61,6 +65,12 @@ func TestAnInquiryEndsTheWaitOnlyForAMessageThatNoFolderHas(t *testing.T) {
 	}
 }
 
+func (s *inquirySite) stopRelay(at time.Duration) {
+	s.relayStopped = at
+	s.records["relay"] = nil
+	delete(s.answers, "relay")
+}
+
 func (s *inquirySite) rename(old, name string) {
 	s.records[old] = nil
 	s.records[name] = folderOf(name)
@@ -74,6 +84,11 @@ func (s *inquirySite) run(log *journaltest.Peer) {
 		arrival := &values.Arrival{Head: &wire.Head{Topic: Topic(name), Version: 1}, Seq: 1}
 		if record != nil {
 			arrival.Text = record.Text()
+		}
+		if name == "relay" && s.relayStopped != 0 {
+			arrival.Name = name
+			arrival.Published = s.relayStopped
+			arrival.Head.Headers = []wire.Header{{Key: folderHeader, Value: "1"}}
 		}
 		log.ValueTable().Offer(0, arrival)
 	}
